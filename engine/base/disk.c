@@ -241,28 +241,72 @@ int disk_sync_folder(const struct disk *d, const char *path, struct error *e)
     return is_without ? 0 : rc;
 }
 
+static int keep_name(void *names, const char *name)
+{
+    return buffer_append(names, name, strlen(name) + 1);
+}
+
+/* The next two set c->name, which is NULL at the end. */
+static int next_of_test(struct disk_cursor *c, struct error *e)
+{
+    int rc = 0;
+    size_t at = 0;
+    if (c->name == NULL) {
+        c->names.max = SIZE_MAX / 2;
+        rc = c->disk->ops->list(c->disk->context, c->folder, keep_name, &c->names, e);
+    } else {
+        at = (size_t)(c->name - c->names.data) + strlen(c->name) + 1;
+    }
+    c->name = rc == 0 && at < c->names.size ? c->names.data + at : NULL;
+    return rc;
+}
+
+static int next_of_machine(struct disk_cursor *c, struct error *e)
+{
+    if (c->stream == NULL && (c->stream = opendir(c->folder)) == NULL) {
+        return error_set_system(e, errno, "cannot list %s", c->folder);
+    }
+    do {
+        errno = 0;
+        const struct dirent *entry = readdir(c->stream);
+        if (entry == NULL) {
+            c->name = NULL;
+            return errno == 0 ? 0 : error_set_system(e, errno, "cannot list %s", c->folder);
+        }
+        c->name = entry->d_name;
+    } while (strcmp(c->name, ".") == 0 || strcmp(c->name, "..") == 0);
+    return 0;
+}
+
+bool disk_cursor_next(struct disk_cursor *c, int *rc, struct error *e)
+{
+    int ignored = 0;
+    rc = rc != NULL ? rc : &ignored;
+    if (*rc != 0) {
+        return false;
+    }
+    *rc = c->disk->ops != NULL ? next_of_test(c, e) : next_of_machine(c, e);
+    memory_free(c->path);
+    c->path = c->name != NULL ? text_path(c->folder, c->name) : NULL;
+    return c->name != NULL;
+}
+
+void disk_cursor_close(struct disk_cursor *c)
+{
+    if (c->stream != NULL) {
+        closedir(c->stream);
+    }
+    buffer_deinit(&c->names);
+    memory_free(c->path);
+}
+
 int disk_list(const struct disk *d, const char *path, disk_list_fn fn, void *fn_context,
               struct error *e)
 {
-    if (d->ops != NULL) {
-        return d->ops->list(d->context, path, fn, fn_context, e);
-    }
-    DIR *dir = opendir(path);
-    if (dir == NULL) {
-        return error_set_system(e, errno, "cannot list %s", path);
-    }
     int rc = 0;
-    errno = 0;
-    for (struct dirent *each = readdir(dir); each != NULL && rc == 0; each = readdir(dir)) {
-        if (strcmp(each->d_name, ".") != 0 && strcmp(each->d_name, "..") != 0) {
-            rc = fn(fn_context, each->d_name);
-        }
-        errno = 0;
+    FOR_EACH_FILE (file, d, path, &rc, e) {
+        rc = fn(fn_context, file.name);
     }
-    if (rc == 0 && errno != 0) {
-        rc = error_set_system(e, errno, "cannot list %s", path);
-    }
-    closedir(dir);
     return rc;
 }
 
@@ -312,13 +356,6 @@ int disk_replace(const struct disk *d, const char *path, const void *bytes, size
     return rc == 0 ? disk_sync_folder(d, folder, e) : rc;
 }
 
-static int stop_at_first(void *context, const char *name)
-{
-    (void)context;
-    (void)name;
-    return 1;
-}
-
 int disk_has(const struct disk *d, const char *folder, const char *name, struct error *e)
 {
     struct disk_entry entry;
@@ -329,5 +366,9 @@ int disk_has(const struct disk *d, const char *folder, const char *name, struct 
 
 int disk_has_any(const struct disk *d, const char *path, struct error *e)
 {
-    return disk_list(d, path, stop_at_first, NULL, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, d, path, &rc, e) {
+        return 1;
+    }
+    return rc;
 }

@@ -125,6 +125,29 @@ int disk_sync_folder(const struct disk *d, const char *path, struct error *e);
  */
 int disk_list(const struct disk *d, const char *path, disk_list_fn fn, void *fn_context,
               struct error *e);
+
+struct disk_cursor {
+    const char *name; /**< borrowed until the next step, like the path */
+    char *path;       /**< the folder and the name */
+    const struct disk *disk;
+    const char *folder;
+    void *stream;        /**< of the real disk */
+    struct buffer names; /**< of a test's disk; each has its NUL */
+};
+
+/**
+ * The same as a loop, which has subfolders too. Its memory does not grow with the folder.
+ * @param rc  an int *. The loop begins and goes on only while it is 0; it gets the errors of
+ *            disk_list. NULL: an error just ends the loop
+ */
+#define FOR_EACH_FILE(cursor, d, path, rc, e)                                                      \
+    for (__attribute__((cleanup(                                                                   \
+             disk_cursor_close))) struct disk_cursor cursor = {.disk = (d), .folder = (path)};     \
+         disk_cursor_next(&(cursor), rc, e);)
+
+bool disk_cursor_next(struct disk_cursor *c, int *rc, struct error *e);
+void disk_cursor_close(struct disk_cursor *c);
+
 /** @return 1: there is something in the folder; 0; or as disk_list */
 int disk_has_any(const struct disk *d, const char *path, struct error *e);
 int disk_stat(const struct disk *d, const char *path, struct disk_entry *entry, struct error *e);

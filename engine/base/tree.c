@@ -13,38 +13,10 @@
 
 #define COPY_BYTES MIB
 
-typedef int (*tree_fn)(const char *from, const char *to, struct error *e);
-
-/* A walk calls `folder` for each subfolder of `from`, and then `file` for each file. */
-struct walk {
-    const char *from;
-    const char *to; /* the folder of the entries' counterparts; or NULL */
-    tree_fn folder;
-    tree_fn file;
-    bool is_at_files; /* the folders are done */
-    struct error *e;
-};
-
 static bool is_folder(const char *path)
 {
     struct stat s;
     return lstat(path, &s) == 0 && S_ISDIR(s.st_mode);
-}
-
-static int visit(void *context, const char *name)
-{
-    const struct walk *w = context;
-    OWNED char *from = text_path(w->from, name);
-    OWNED char *to = w->to == NULL ? NULL : text_path(w->to, name);
-    tree_fn fn = w->is_at_files ? w->file : w->folder;
-    return fn != NULL && is_folder(from) != w->is_at_files ? fn(from, to, w->e) : 0;
-}
-
-static int walk(struct walk *w)
-{
-    int rc = disk_list(&disk_real, w->from, visit, w, w->e);
-    w->is_at_files = true;
-    return rc == 0 ? disk_list(&disk_real, w->from, visit, w, w->e) : rc;
 }
 
 /* --- copying --- */
@@ -81,12 +53,14 @@ static int copy_file(const char *from, const char *to, struct error *e)
 
 int tree_copy(const char *from, const char *to, struct error *e)
 {
-    struct walk w = {.from = from, .to = to, .folder = tree_copy, .file = copy_file, .e = e};
     if (!is_folder(from)) {
         return copy_file(from, to, e);
     }
     int rc = disk_make_folder(&disk_real, to, e);
-    rc = rc == 0 ? walk(&w) : rc;
+    FOR_EACH_FILE (file, &disk_real, from, &rc, e) {
+        OWNED char *copy = text_path(to, file.name);
+        rc = tree_copy(file.path, copy, e);
+    }
     return rc == 0 ? disk_sync_folder(&disk_real, to, e) : rc;
 }
 
@@ -104,41 +78,43 @@ static int link_file(const char *from, const char *to, struct error *e)
 
 int tree_link(const char *from, const char *to, struct error *e)
 {
-    struct walk w = {.from = from, .to = to, .folder = tree_link, .file = link_file, .e = e};
     if (!is_folder(from)) {
         return 0;
     }
     int rc = disk_make_folder(&disk_real, to, e);
-    rc = rc == 0 ? walk(&w) : rc;
+    FOR_EACH_FILE (file, &disk_real, from, &rc, e) {
+        OWNED char *copy = text_path(to, file.name);
+        rc = tree_link(file.path, copy, e); /* only subfolders, which must come first */
+    }
+    FOR_EACH_FILE (file, &disk_real, from, &rc, e) {
+        OWNED char *copy = text_path(to, file.name);
+        rc = is_folder(file.path) ? 0 : link_file(file.path, copy, e);
+    }
     return rc == MILL_ENOENT ? 0 : rc;
-}
-
-static int sync_folder(const char *from, const char *to, struct error *e)
-{
-    (void)to;
-    return tree_sync(from, e);
 }
 
 int tree_sync(const char *folder, struct error *e)
 {
-    struct walk w = {.from = folder, .folder = sync_folder, .e = e};
-    int rc = walk(&w);
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, folder, &rc, e) {
+        rc = is_folder(file.path) ? tree_sync(file.path, e) : 0;
+    }
     return rc == 0 ? disk_sync_folder(&disk_real, folder, e) : rc;
-}
-
-static int remove_one(const char *from, const char *to, struct error *e)
-{
-    (void)to;
-    return tree_remove(from, e);
 }
 
 int tree_remove(const char *path, struct error *e)
 {
-    struct walk w = {.from = path, .folder = remove_one, .file = remove_one, .e = e};
     if (!is_folder(path)) {
         return disk_remove(&disk_real, path, e);
     }
-    int rc = walk(&w);
+    int rc = 0;
+    /* Subfolders go first, so that a file which marks the folder outlasts them. */
+    FOR_EACH_FILE (file, &disk_real, path, &rc, e) {
+        rc = is_folder(file.path) ? tree_remove(file.path, e) : 0;
+    }
+    FOR_EACH_FILE (file, &disk_real, path, &rc, e) {
+        rc = tree_remove(file.path, e);
+    }
     return rc == 0 ? disk_remove_folder(&disk_real, path, e) : rc;
 }
 

@@ -45,14 +45,6 @@ struct folder_runner {
 
 /* --- the names in the folder --- */
 
-static int add_name(void *context, const char *name)
-{
-    if (text_ends_with(name, ".lua") && name[0] != '.' && name[0] != '#') {
-        texts_add(context, memory_text(name));
-    }
-    return 0;
-}
-
 /* --- one script --- */
 
 static void on_saved(void *context)
@@ -196,8 +188,13 @@ static void follow_all(struct folder_runner *f, const struct texts *names)
 /* @return 0, or why the folder cannot be read: then the jobs go on unchanged */
 static int scan_folder(struct folder_runner *f, struct error *e)
 {
-    struct texts names = {NULL, 0};
-    int rc = disk_list(&f->disk, f->path, add_name, &names, e);
+    OWNED_TEXTS names = {NULL, 0};
+    int rc = 0;
+    FOR_EACH_FILE (file, &f->disk, f->path, &rc, e) {
+        if (text_ends_with(file.name, ".lua") && file.name[0] != '.' && file.name[0] != '#') {
+            texts_add(&names, memory_text(file.name));
+        }
+    }
     if (rc == 0) {
         texts_sort(&names);
         follow_all(f, &names);
@@ -206,7 +203,6 @@ static int scan_folder(struct folder_runner *f, struct error *e)
         log_info("there are no scripts (*.lua) in %s yet: waiting for the first one", f->path);
     }
     f->said_empty = f->count == 0;
-    texts_clear(&names);
     return rc;
 }
 

@@ -47,18 +47,6 @@ static void add(struct job_list *list, const char *name, const char *data)
         (struct listed_job){.name = memory_text(name), .data = memory_text(data)};
 }
 
-/* A job's data directory has a lock, and its name never begins with a dot. */
-static int add_job(void *context, const char *name)
-{
-    struct job_list *list = context;
-    OWNED char *data = text_path(list->root, name);
-    OWNED char *lock = text_path(data, "LOCK");
-    if (name[0] != '.' && (access(lock, F_OK) == 0 || errno == EACCES)) {
-        add(list, name, data);
-    }
-    return 0;
-}
-
 static int compare_names(const void *a, const void *b)
 {
     return strcmp(((const struct listed_job *)a)->name, ((const struct listed_job *)b)->name);
@@ -151,7 +139,13 @@ static void add_others(lua_State *L, struct job_list *list)
 int job_list_from_lua(lua_State *L)
 {
     struct job_list list = {.root = luaL_checkstring(L, 1)};
-    (void)disk_list(&disk_real, list.root, add_job, &list, NULL); /* no folder: there are no jobs */
+    /* A job's data directory has a lock, and its name never begins with a dot. */
+    FOR_EACH_FILE (file, &disk_real, list.root, NULL, NULL) {
+        OWNED char *lock = text_path(file.path, "LOCK");
+        if (file.name[0] != '.' && (access(lock, F_OK) == 0 || errno == EACCES)) {
+            add(&list, file.name, file.path);
+        }
+    }
     if (list.count > 0) {
         qsort(list.jobs, list.count, sizeof *list.jobs, compare_names);
     }

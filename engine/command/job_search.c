@@ -68,47 +68,41 @@ static int look_at(lua_State *L)
 
 /* --- jobs that run: nothing is registered, so nothing is left behind by a kill --- */
 
-struct search {
-    lua_State *L; /* the list is on top of its stack */
-    char *descriptors;
-    pid_t pid;
-};
-
-static int add_locked(void *context, const char *name)
+/* The list is on top of the stack. */
+static void add_locked(lua_State *L, pid_t pid, const char *link)
 {
-    const struct search *s = context;
     char target[PATH_MAX];
     struct lock_status lock;
-    OWNED char *link = text_path(s->descriptors, name);
     ssize_t size = readlink(link, target, sizeof target - 1);
     target[size > 0 ? size : 0] = '\0';
     if (!text_ends_with(target, "/LOCK")) {
-        return 0;
+        return;
     }
     OWNED char *data = text_folder_of(target);
     OWNED char *socket = text_path(data, "control.sock");
     lock_file_read(data, &lock);
-    if (lock.pid == s->pid && access(socket, F_OK) == 0) {
-        lua_pushstring(s->L, data);
-        lua_rawseti(s->L, -2, (int)lua_objlen(s->L, -2) + 1);
+    if (lock.pid == pid && access(socket, F_OK) == 0) {
+        lua_pushstring(L, data);
+        lua_rawseti(L, -2, (int)lua_objlen(L, -2) + 1);
     }
     lock_status_deinit(&lock);
-    return 0;
 }
 
 static int add_process(void *context, const char *name)
 {
     struct stat entry;
     OWNED char *descriptors = text_format("/proc/%s/fd", name);
-    struct search s = {context, descriptors, (pid_t)strtol(name, NULL, 10)};
+    pid_t pid = (pid_t)strtol(name, NULL, 10);
     OWNED char *path = text_format("/proc/%s/comm", name);
     OWNED_BUFFER program = {.max = 64};
     OWNED_BUFFER own = {.max = 64};
-    if (s.pid > 0 && stat(path, &entry) == 0 && entry.st_uid == geteuid() &&
+    if (pid > 0 && stat(path, &entry) == 0 && entry.st_uid == geteuid() &&
         disk_read(&disk_real, path, &program, NULL) == 0 &&
         disk_read(&disk_real, "/proc/self/comm", &own, NULL) == 0 && own.size == program.size &&
         memcmp(own.data, program.data, own.size) == 0) {
-        (void)disk_list(&disk_real, descriptors, add_locked, &s, NULL);
+        FOR_EACH_FILE (file, &disk_real, descriptors, NULL, NULL) {
+            add_locked(context, pid, file.path);
+        }
     }
     return 0;
 }

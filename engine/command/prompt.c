@@ -90,21 +90,19 @@ static int is_interactive(lua_State *L)
     return 1;
 }
 
-static int add_name(void *context, const char *name)
-{
-    lua_State *L = context;
-    int count = (int)lua_objlen(L, -1);
-    lua_pushstring(L, name);
-    lua_rawseti(L, -2, count + 1);
-    return count + 1 == NAMES_MAX;
-}
-
 /* A folder that cannot be read gives an empty list. */
 static int list_names(lua_State *L)
 {
     const char *folder = luaL_checkstring(L, 1);
     lua_newtable(L);
-    disk_list(&disk_real, folder, add_name, L, NULL);
+    int count = 0;
+    FOR_EACH_FILE (file, &disk_real, folder, NULL, NULL) {
+        lua_pushstring(L, file.name);
+        lua_rawseti(L, -2, ++count);
+        if (count == NAMES_MAX) {
+            break;
+        }
+    }
     return 1;
 }
 

@@ -132,21 +132,14 @@ static int close_cut(struct mover *m, uint32_t number, bool ends, struct error *
 
 /* --- from an instance's data directory to a job's --- */
 
-struct clearing {
-    const char *folder;
-    struct error *error;
-};
-
-static int remove_entry(void *context, const char *name)
+static int remove_entry(const char *path, const char *name, struct error *e)
 {
-    const struct clearing *c = context;
-    OWNED char *path = text_path(c->folder, name);
     if (strcmp(name, WAITING_FOLDER) == 0) {
         waiting_unlink(path);
     }
     bool stays = strcmp(name, "store") == 0 || strcmp(name, "LOCK") == 0 ||
                  strcmp(name, BACKUP_UNFINISHED) == 0;
-    return stays ? 0 : tree_remove(path, c->error);
+    return stays ? 0 : tree_remove(path, e);
 }
 
 static int forget_instance(struct store *s, enum store_family family, struct store_batch *batch,
@@ -251,7 +244,9 @@ int gather_cluster(struct mover *m, const char *folder, bool ends, uint64_t *epo
         return 0;
     }
     rc = rc == 0 ? check_cluster(m, e) : rc;
-    rc = rc == 0 ? disk_list(&d.disk, folder, remove_entry, &(struct clearing){folder, e}, e) : rc;
+    FOR_EACH_FILE (file, &d.disk, folder, &rc, e) {
+        rc = remove_entry(file.path, file.name, e);
+    }
     rc = rc == 0 ? disk_make_folder(&d.disk, d.spill, e) : rc;
     rc = rc == 0 ? mover_take(m, &d, e) : rc;
     rc = rc == 0 ? take_cut(m, ends, e) : rc;

@@ -109,18 +109,6 @@ void rejects_forget(struct rejects *r)
     }
 }
 
-static int add_size(void *context, const char *name)
-{
-    struct rejects *r = context;
-    const struct data_folder *d = r->job->data;
-    OWNED char *path = text_path(d->dead_letters, name);
-    struct disk_entry entry;
-    if (disk_stat(&d->disk, path, &entry, NULL) == 0 && !entry.is_folder) {
-        r->dead_bytes += entry.size;
-    }
-    return 0;
-}
-
 static int load_kept(struct rejects *r, struct error *e)
 {
     const struct data_folder *d = r->job->data;
@@ -141,9 +129,16 @@ int rejects_open(struct rejects *r, struct job *job, struct error *e)
     *r =
         (struct rejects){.job = job, .dead_letters = {.max = job->graph->options.dead_letters_max}};
     int rc = job_reads_given(job) ? 0 : load_kept(r, e); /* a trial has no stored rejects */
-    return rc == 0 && job->output_count > 0
-               ? disk_list(&job->data->disk, job->data->dead_letters, add_size, r, e)
-               : rc;
+    if (job->output_count == 0) {
+        return rc;
+    }
+    FOR_EACH_FILE (file, &job->data->disk, job->data->dead_letters, &rc, e) {
+        struct disk_entry entry;
+        if (disk_stat(file.disk, file.path, &entry, NULL) == 0 && !entry.is_folder) {
+            r->dead_bytes += entry.size;
+        }
+    }
+    return rc;
 }
 
 /* --- why a job ends --- */

@@ -106,24 +106,6 @@ int checkpoint_restore(const char *data_path, uint64_t index, const char *to, st
 
 /* --- received input: paths from past/received on, each ended by a zero --- */
 
-struct listing {
-    const char *received;
-    const char *source; /* NULL: the sources are being listed */
-    struct buffer *names;
-};
-
-static int list_received(void *context, const char *name)
-{
-    const struct listing *l = context;
-    if (l->source != NULL) {
-        return buffer_printf(l->names, "%s/%s%c", l->source, name, 0);
-    }
-    OWNED char *folder = text_path(l->received, name);
-    struct listing files = {l->received, name, l->names};
-    (void)disk_list(&disk_real, folder, list_received, &files, NULL);
-    return 0;
-}
-
 /* Write the list of received files. A file that the list misses is dropped with a later
  * checkpoint. */
 static int note_received(const char *data_path, const char *folder, struct error *e)
@@ -131,8 +113,11 @@ static int note_received(const char *data_path, const char *folder, struct error
     OWNED char *received = text_path(data_path, "past/received");
     OWNED char *path = text_path(folder, "RECEIVED");
     OWNED_BUFFER names = {.max = PAST_RECORD_BYTES_MAX};
-    struct listing l = {received, NULL, &names};
-    (void)disk_list(&disk_real, received, list_received, &l, NULL);
+    FOR_EACH_FILE (source, &disk_real, received, NULL, NULL) {
+        FOR_EACH_FILE (file, &disk_real, source.path, NULL, NULL) {
+            (void)!buffer_printf(&names, "%s/%s%c", source.name, file.name, 0);
+        }
+    }
     return names.size > 0 ? past_write_file(path, names.data, names.size, e) : 0;
 }
 

@@ -56,27 +56,17 @@ char *past_path(const char *data_path, const char *subfolder, uint64_t number, c
     return text_format("%s/past/%s/%016" PRIx64 "%s", data_path, subfolder, number, ending);
 }
 
-struct listing {
-    const char *ending;
-    struct past_numbers *list;
-};
-
-static int add_name(void *context, const char *name)
-{
-    const struct listing *l = context;
-    if (strspn(name, "0123456789abcdef") == NAME_DIGITS &&
-        strcmp(name + NAME_DIGITS, l->ending) == 0) {
-        past_numbers_add(l->list, strtoull(name, NULL, 16));
-    }
-    return 0;
-}
-
 int past_list(const char *data_path, const char *subfolder, const char *ending,
               struct past_numbers *list, struct error *e)
 {
     OWNED char *folder = text_format("%s/past/%s", data_path, subfolder);
-    struct listing l = {ending, list};
-    int rc = disk_list(&disk_real, folder, add_name, &l, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, folder, &rc, e) {
+        if (strspn(file.name, "0123456789abcdef") == NAME_DIGITS &&
+            strcmp(file.name + NAME_DIGITS, ending) == 0) {
+            past_numbers_add(list, strtoull(file.name, NULL, 16));
+        }
+    }
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
@@ -181,19 +171,14 @@ static bool is_fork_name(const char *name)
     return rest != name && *rest == '-' && strlen(rest) == strlen("-XXXXXX");
 }
 
-static int sweep_one(void *context, const char *name)
-{
-    if (!is_fork_name(name)) {
-        return 0;
-    }
-    struct past_fork_folder f = {.path = text_path(context, name)};
-    f.lock = lock_folder(f.path);
-    past_fork_folder_close(&f);
-    return 0;
-}
-
 void past_fork_folders_sweep(const char *data_path)
 {
     OWNED char *forks = text_path(data_path, "past/forks");
-    (void)disk_list(&disk_real, forks, sweep_one, forks, NULL);
+    FOR_EACH_FILE (file, &disk_real, forks, NULL, NULL) {
+        if (is_fork_name(file.name)) {
+            struct past_fork_folder f = {.path = memory_text(file.path)};
+            f.lock = lock_folder(f.path);
+            past_fork_folder_close(&f);
+        }
+    }
 }

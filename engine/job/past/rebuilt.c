@@ -49,7 +49,6 @@ bool rebuilt_is_waiting(const struct data_folder *d)
 
 struct letters {
     const struct data_folder *data;
-    const char *folder; /* that is being listed */
     struct buffer text; /* all lines that were read */
     uint64_t *hashes;   /* of the lines to remove; sorted */
     uint32_t count;
@@ -58,19 +57,13 @@ struct letters {
     struct error *e;
 };
 
-static int read_file(void *context, const char *name)
-{
-    struct letters *l = context;
-    OWNED char *path = text_path(l->folder, name);
-    return disk_read(&disk_real, path, &l->text, l->e);
-}
-
 static int read_folder(struct letters *l, const char *name)
 {
     OWNED char *folder = path_of(l->data, name);
-    l->folder = folder;
-    int rc = disk_list(&disk_real, folder, read_file, l, l->e);
-    l->folder = NULL;
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, folder, &rc, l->e) {
+        rc = disk_read(&disk_real, file.path, &l->text, l->e);
+    }
     return rc;
 }
 

@@ -37,12 +37,6 @@ void repaired_put(struct store_batch *batch, struct repaired r)
     meta_put(batch, meta_key(META_LAST_REPAIR), (struct slice){value, sizeof value});
 }
 
-struct removal {
-    const struct target *target;
-    uint64_t first;
-    struct error *e;
-};
-
 struct row_letters {
     struct lines lines;
     struct buffer kept;
@@ -85,25 +79,25 @@ static int keep_row_letters(const struct disk *disk, const char *from, const cha
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
-static int remove_part_file(void *context, const char *name)
+static int remove_part_file(const struct target *target, const char *name, uint64_t first,
+                            struct error *e)
 {
-    const struct removal *r = context;
     char store8[STORE8_BYTES + 1];
     uint64_t epoch = 0;
-    if (!target_parse_part(name, store8, &epoch) || epoch < r->first ||
-        strcmp(store8, r->target->store8) != 0) {
+    if (!target_parse_part(name, store8, &epoch) || epoch < first ||
+        strcmp(store8, target->store8) != 0) {
         return 0;
     }
-    OWNED char *path = text_path(r->target->folder, name);
+    OWNED char *path = text_path(target->folder, name);
     char kept_name[PART_NAME_MAX];
-    target_part_name(r->target, epoch, 1, "json", kept_name);
+    target_part_name(target, epoch, 1, "json", kept_name);
     if (text_starts_with(name, kept_name)) {
         warn_of_row_letters(path);
         return 0;
     }
-    OWNED char *kept = text_path(r->target->folder, kept_name);
-    int rc = keep_row_letters(r->target->disk, path, kept, r->e);
-    return rc == 0 ? disk_remove(r->target->disk, path, r->e) : rc;
+    OWNED char *kept = text_path(target->folder, kept_name);
+    int rc = keep_row_letters(target->disk, path, kept, e);
+    return rc == 0 ? disk_remove(target->disk, path, e) : rc;
 }
 
 /* The new files are linked, not moved, so that this step can be repeated. */
@@ -114,7 +108,10 @@ static int replace_part_files(const struct data_folder *d, const char *name, uin
     OWNED char *to = text_path(d->path, name);
     struct target target;
     target_init(&target, &d->disk, to, d->store_id);
-    int rc = disk_list(&d->disk, to, remove_part_file, &(struct removal){&target, first, e}, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &d->disk, to, &rc, e) {
+        rc = remove_part_file(&target, file.name, first, e);
+    }
     target_deinit(&target);
     if (rc == MILL_ENOENT) { /* the script keeps no late records */
         return 0;

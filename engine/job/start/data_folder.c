@@ -164,45 +164,39 @@ int data_folder_check(const char *path, struct error *e)
     return error_set(e, MILL_EINVAL, "there is no job data in %s", path);
 }
 
-struct emptying {
-    const struct disk *disk;
-    const char *folder;
-    struct error *e;
-};
-
-static int remove_file(void *context, const char *name)
+static int remove_file(const struct disk *disk, const char *path, struct error *e)
 {
-    const struct emptying *em = context;
-    OWNED char *path = text_path(em->folder, name);
     struct disk_entry entry;
-    int rc = disk_stat(em->disk, path, &entry, em->e);
+    int rc = disk_stat(disk, path, &entry, e);
     if (rc == 0 && entry.exists && !entry.is_folder) {
-        rc = disk_remove(em->disk, path, em->e);
+        rc = disk_remove(disk, path, e);
     }
     return rc;
 }
 
 int data_folder_empty(struct data_folder *d, const char *folder, struct error *e)
 {
-    struct emptying em = {&d->disk, folder, e};
-    int rc = disk_list(&d->disk, folder, remove_file, &em, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &d->disk, folder, &rc, e) {
+        rc = remove_file(&d->disk, file.path, e);
+    }
     return rc == MILL_ENOENT ? 0 : rc;
-}
-
-static int remove_if_spilled(void *context, const char *name)
-{
-    const char *dash = strchr(name, '-');
-    bool is_ours = dash != NULL && strlen(dash + 1) == SPILL_ID_DIGITS &&
-                   strspn(dash + 1, "0123456789abcdef") == SPILL_ID_DIGITS;
-    return is_ours ? remove_file(context, name) : 0;
 }
 
 /* A symbolic link may lead to a folder that others use too. */
 static int empty_spill(struct data_folder *d, struct error *e)
 {
-    struct emptying em = {&d->disk, d->spill, e};
-    return file_is_symlink(d->spill) ? disk_list(&d->disk, d->spill, remove_if_spilled, &em, e)
-                                     : data_folder_empty(d, d->spill, e);
+    if (!file_is_symlink(d->spill)) {
+        return data_folder_empty(d, d->spill, e);
+    }
+    int rc = 0;
+    FOR_EACH_FILE (file, &d->disk, d->spill, &rc, e) {
+        const char *dash = strchr(file.name, '-');
+        bool is_ours = dash != NULL && strlen(dash + 1) == SPILL_ID_DIGITS &&
+                       strspn(dash + 1, "0123456789abcdef") == SPILL_ID_DIGITS;
+        rc = is_ours ? remove_file(&d->disk, file.path, e) : 0;
+    }
+    return rc;
 }
 
 int data_folder_open_store(struct data_folder *d, struct error *e)

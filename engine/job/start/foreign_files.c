@@ -23,12 +23,6 @@ struct found {
     uid_t uid;   /* of the first file */
 };
 
-struct visit {
-    struct found *found;
-    const char *folder;
-    int depth;
-};
-
 /* Other files are only read, replaced or removed. */
 static bool is_written_again(const char *path, const char *name)
 {
@@ -53,24 +47,22 @@ static void add(struct found *f, const char *path, uid_t uid)
     }
 }
 
-static int visit(void *context, const char *name)
+static void visit(struct found *found, const char *folder, int depth)
 {
-    const struct visit *v = context;
-    struct stat s;
-    OWNED char *path = text_path(v->folder, name);
-    if (is_harmless(name) || lstat(path, &s) != 0 || S_ISLNK(s.st_mode)) {
-        return 0;
+    FOR_EACH_FILE (file, &disk_real, folder, NULL, NULL) {
+        struct stat s;
+        if (is_harmless(file.name) || lstat(file.path, &s) != 0 || S_ISLNK(s.st_mode)) {
+            continue;
+        }
+        int needed = S_ISDIR(s.st_mode)                       ? R_OK | W_OK | X_OK
+                     : is_written_again(file.path, file.name) ? R_OK | W_OK
+                                                              : R_OK;
+        if (s.st_uid != geteuid() && access(file.path, needed) != 0) {
+            add(found, file.path, s.st_uid);
+        } else if (S_ISDIR(s.st_mode) && depth < DEPTH_MAX) {
+            visit(found, file.path, depth + 1);
+        }
     }
-    int needed = S_ISDIR(s.st_mode)             ? R_OK | W_OK | X_OK
-                 : is_written_again(path, name) ? R_OK | W_OK
-                                                : R_OK;
-    if (s.st_uid != geteuid() && access(path, needed) != 0) {
-        add(v->found, path, s.st_uid);
-    } else if (S_ISDIR(s.st_mode) && v->depth < DEPTH_MAX) {
-        struct visit inner = {v->found, path, v->depth + 1};
-        (void)disk_list(&disk_real, path, visit, &inner, NULL);
-    }
-    return 0;
 }
 
 int foreign_files_check(const char *data, bool is_start, struct error *e)
@@ -78,12 +70,11 @@ int foreign_files_check(const char *data, bool is_start, struct error *e)
     struct stat s;
     char real[PATH_MAX];
     struct found f = {.count = 0};
-    struct visit top = {&f, data, 0};
     if (geteuid() == 0 || stat(data, &s) != 0) {
         return 0;
     }
     if (s.st_uid == geteuid()) {
-        (void)disk_list(&disk_real, data, visit, &top, NULL);
+        visit(&f, data, 0);
     } else if (is_start && s.st_uid == 0 && access(data, W_OK | X_OK) != 0 && errno == EACCES) {
         add(&f, data, s.st_uid);
     }

@@ -39,11 +39,6 @@ static char *marker_path(const struct data_folder *d)
     return text_path(d->path, "FRESH");
 }
 
-struct emptying {
-    const char *folder;
-    struct error *e;
-};
-
 /* --- what the store has --- */
 
 struct listing {
@@ -92,29 +87,24 @@ static int read_id(struct store *store, uint64_t *id)
     return rc == 1 ? 0 : MILL_ENOENT;
 }
 
-struct counting {
-    struct data_folder *d;
-    struct store *store;
-    uint64_t store_id;
-    uint64_t unread; /* bytes that no committed epoch has read */
-    bool has_damage;
-};
-
-static int count_log(void *context, const char *name)
+/* Add up the received bytes that no committed epoch has read. @return false: a log is damaged */
+static bool count_unread(struct data_folder *d, struct store *store, uint64_t store_id,
+                         uint64_t *unread)
 {
-    struct counting *c = context;
-    char *end = NULL;
-    unsigned long number = strtoul(name, &end, 10);
-    if (*end != '\0' || number == 0 || number >= UINT16_MAX) {
-        return 0;
+    bool is_sound = true;
+    FOR_EACH_FILE (folder, &d->disk, d->received, NULL, NULL) {
+        char *end = NULL;
+        unsigned long number = strtoul(folder.name, &end, 10);
+        if (*end != '\0' || number == 0 || number >= UINT16_MAX) {
+            continue;
+        }
+        struct receiver_log_options log = {
+            .disk = &d->disk, .folder = folder.path, .name = folder.path, .key = store_id};
+        uint64_t bytes = 0;
+        is_sound &= receiver_source_count(&log, (uint16_t)number, store, &bytes, NULL) == 0;
+        *unread += bytes;
     }
-    OWNED char *folder = text_path(c->d->received, name);
-    struct receiver_log_options log = {
-        .disk = &c->d->disk, .folder = folder, .name = folder, .key = c->store_id};
-    uint64_t bytes = 0;
-    c->has_damage |= receiver_source_count(&log, (uint16_t)number, c->store, &bytes, NULL) != 0;
-    c->unread += bytes;
-    return 0;
+    return is_sound;
 }
 
 /* Whether an epoch has read received input. In doubt, it has. */
@@ -194,15 +184,15 @@ static int mark_store(struct data_folder *d, struct store *store, bool may_keep,
     if (read_id(store, &results.store_id) != 0) {
         return 0; /* a store without an id has written nothing */
     }
-    struct counting c = {.d = d, .store = store, .store_id = results.store_id};
-    (void)disk_list(&d->disk, d->received, count_log, &c, NULL);
-    bool keeps = may_keep && (c.unread > 0 || c.has_damage || has_read_received(d, store) ||
+    uint64_t unread = 0;
+    bool has_damage = !count_unread(d, store, results.store_id, &unread);
+    bool keeps = may_keep && (unread > 0 || has_damage || has_read_received(d, store) ||
                               has_cluster_state(store));
     int rc = target_each(store, add_target, &(struct listing){&d->disk, &results, e}, e);
     rc = rc == 0 && keeps ? set_aside_begin(d, &results, e) : rc;
     rc = rc == 0 ? remote_notes_retire(&d->disk, d->path, store, results.store_id, e) : rc;
     if (rc == 0 && !keeps) {
-        report_dropped(store, c.unread);
+        report_dropped(store, unread);
     }
     rc = rc == 0 ? write_marker(d, &results, e) : rc;
     texts_clear(&results.folders);
@@ -303,19 +293,14 @@ static int remove_targets(struct data_folder *d, const struct set_aside_results 
     return rc == 0 ? FAILPOINT_RESULT(fresh_after_outputs, e) : rc;
 }
 
-static int remove_hidden_folder(void *context, const char *name)
-{
-    const struct emptying *em = context;
-    OWNED char *path = text_path(em->folder, name);
-    return text_starts_with(name, ".tidemill-") ? tree_remove(path, em->e) : 0;
-}
-
 /* Remove dead letters or late records. If the store could not be read, its id was not known, so
  * remove_targets has left them. */
 static int remove_rejected(struct data_folder *d, const char *folder, struct error *e)
 {
-    struct emptying em = {folder, e};
-    int rc = disk_list(&d->disk, folder, remove_hidden_folder, &em, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &d->disk, folder, &rc, e) {
+        rc = text_starts_with(file.name, ".tidemill-") ? tree_remove(file.path, e) : 0;
+    }
     rc = rc == 0 ? data_folder_empty(d, folder, e) : rc;
     return rc == MILL_ENOENT ? 0 : rc;
 }

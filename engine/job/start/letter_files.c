@@ -12,29 +12,19 @@
 #define NOTE_BYTES_MAX ((size_t)64 * MIB)
 #define REST           ".rest"
 
-struct listing {
-    struct texts *names;
-    uint32_t others;
-};
-
-static int add_name(void *context, const char *name)
-{
-    struct listing *l = context;
-    if (name[0] != '.' && text_ends_with(name, ".json")) {
-        texts_add(l->names, memory_text(name));
-    } else {
-        l->others += text_starts_with(name, "part-");
-    }
-    return 0;
-}
-
 int letter_files_list(const struct data_folder *d, struct texts *names, uint32_t *others,
                       struct error *e)
 {
-    struct listing l = {names, 0};
-    int rc = disk_list(&d->disk, d->dead_letters, add_name, &l, e);
+    int rc = 0;
+    *others = 0;
+    FOR_EACH_FILE (file, &d->disk, d->dead_letters, &rc, e) {
+        if (file.name[0] != '.' && text_ends_with(file.name, ".json")) {
+            texts_add(names, memory_text(file.name));
+        } else {
+            *others += text_starts_with(file.name, "part-");
+        }
+    }
     texts_sort(names); /* the numbers of batches have a fixed width in the names */
-    *others = l.others;
     return rc == MILL_ENOENT ? 0 : rc;
 }
 

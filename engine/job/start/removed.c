@@ -26,23 +26,6 @@ static void remove_folder(const struct data_folder *d, uint16_t number)
 
 /* --- logs, at a start --- */
 
-struct sweeping {
-    struct data_folder *d;
-    const struct identity_set *committed;
-};
-
-static int clean_up_folder(void *context, const char *name)
-{
-    struct sweeping *s = context;
-    char *end = NULL;
-    unsigned long number = strtoul(name, &end, 10);
-    bool was_given = *end == '\0' && number > 0 && number < s->committed->next_number;
-    if (was_given && identity_numbered(s->committed, IDENTITY_SOURCE, (uint16_t)number) == NULL) {
-        remove_folder(s->d, (uint16_t)number);
-    }
-    return 0;
-}
-
 int removed_logs_clean_up(struct data_folder *d, const struct identity_set *committed,
                           struct error *e)
 {
@@ -50,8 +33,15 @@ int removed_logs_clean_up(struct data_folder *d, const struct identity_set *comm
     if (d->in_memory || committed->next_number > LIMIT_NUMBERS_MAX) {
         return 0;
     }
-    struct sweeping s = {d, committed};
-    int rc = disk_list(&d->disk, d->received, clean_up_folder, &s, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &d->disk, d->received, &rc, e) {
+        char *end = NULL;
+        unsigned long number = strtoul(file.name, &end, 10);
+        bool was_given = *end == '\0' && number > 0 && number < committed->next_number;
+        if (was_given && identity_numbered(committed, IDENTITY_SOURCE, (uint16_t)number) == NULL) {
+            remove_folder(d, (uint16_t)number);
+        }
+    }
     return rc == MILL_ENOENT ? 0 : rc;
 }
 

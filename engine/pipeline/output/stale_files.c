@@ -7,7 +7,6 @@
 
 struct sweep {
     const struct texts *kept;
-    const struct output_env *env;
     struct output *const *outputs;
     uint32_t output_count;
 };
@@ -56,27 +55,20 @@ static bool keeps(void *context, const char *name)
     return is_waiting(context, origin, false) || is_open(context, name);
 }
 
-static int clean_up_outbox_file(void *context, const char *name)
-{
-    const struct sweep *s = context;
-    if (!is_waiting(s, name, true) && !is_open(s, name)) {
-        OWNED char *path = text_path(s->env->outbox, name);
-        disk_remove(s->env->disk, path, NULL);
-    }
-    return 0;
-}
-
 int stale_files_remove(struct texts *kept, const struct output_env *env,
                        struct output *const *outputs, uint32_t output_count, struct error *e)
 {
-    struct sweep s = {kept, env, outputs, output_count};
-    if (kept->count > 0) {
-        qsort(kept->items, kept->count, sizeof(char *), compare_names);
-    }
+    struct sweep s = {kept, outputs, output_count};
+    texts_sort(kept);
     int rc = 0;
     for (uint32_t i = 0; i < output_count && rc == 0; i++) {
         struct output *o = outputs[i];
         rc = o->ops->clean_up == NULL ? 0 : o->ops->clean_up(o, keeps, &s, e);
     }
-    return rc == 0 ? disk_list(env->disk, env->outbox, clean_up_outbox_file, &s, e) : rc;
+    FOR_EACH_FILE (file, env->disk, env->outbox, &rc, e) {
+        if (!is_waiting(&s, file.name, true) && !is_open(&s, file.name)) {
+            disk_remove(env->disk, file.path, NULL);
+        }
+    }
+    return rc;
 }

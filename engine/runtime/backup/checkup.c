@@ -191,23 +191,19 @@ static bool check_rights_of(struct checkup *c, const char *name, const struct st
     return may_read;
 }
 
-struct rights_walk {
-    struct checkup *c;
-    const char *folder; /* NULL: the data directory */
-};
-
-static int check_rights(void *context, const char *name)
+/* @param folder  `path` as seen from the data directory; NULL: it is the data directory */
+static void check_rights(struct checkup *c, const char *path, const char *folder)
 {
-    const struct rights_walk *w = context;
-    struct stat s;
-    OWNED char *own = w->folder == NULL ? memory_text(name) : text_path(w->folder, name);
-    OWNED char *path = text_path(w->c->path, own);
-    bool is_used = w->folder == NULL ? restore_swap_is_data(name) || strcmp(name, "LOCK") == 0
-                                     : strcmp(own, "past/forks") != 0;
-    if (is_used && stat(path, &s) == 0 && check_rights_of(w->c, own, &s) && S_ISDIR(s.st_mode)) {
-        (void)disk_list(&disk_real, path, check_rights, &(struct rights_walk){w->c, own}, NULL);
+    FOR_EACH_FILE (file, &disk_real, path, NULL, NULL) {
+        struct stat s;
+        OWNED char *own = folder == NULL ? memory_text(file.name) : text_path(folder, file.name);
+        bool is_used = folder == NULL ? restore_swap_is_data(own) || strcmp(own, "LOCK") == 0
+                                      : strcmp(own, "past/forks") != 0;
+        if (is_used && stat(file.path, &s) == 0 && check_rights_of(c, own, &s) &&
+            S_ISDIR(s.st_mode)) {
+            check_rights(c, file.path, own);
+        }
     }
-    return 0;
 }
 
 /* --- a job --- */
@@ -266,7 +262,7 @@ static int read_job(struct checkup *c)
     struct stat s;
     struct timespec before = time_of_lock(c->path);
     if (stat(c->path, &s) == 0 && check_rights_of(c, ".", &s)) {
-        (void)disk_list(&disk_real, c->path, check_rights, &(struct rights_walk){c, NULL}, NULL);
+        check_rights(c, c->path, NULL);
     }
     if (c->findings->damaged > 0) {
         findings_add(c->findings, FOUND_NOTE, ".", "nothing was read; check it again afterwards");

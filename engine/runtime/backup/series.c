@@ -75,25 +75,14 @@ char *series_unfinished_path(const char *folder, const char *name)
 
 /* --- the folder --- */
 
-struct listing {
-    const char *folder;
-    const char *job;
-    struct texts *names;
-    struct error *e;
-};
-
-static int add_name(void *context, const char *name)
-{
-    const struct listing *l = context;
-    if (series_is_name(name, l->job)) {
-        texts_add(l->names, memory_text(name));
-    }
-    return 0;
-}
-
 int series_list(const char *folder, const char *job, struct texts *names, struct error *e)
 {
-    int rc = disk_list(&disk_real, folder, add_name, &(struct listing){folder, job, names, e}, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, folder, &rc, e) {
+        if (series_is_name(file.name, job)) {
+            texts_add(names, memory_text(file.name));
+        }
+    }
     texts_sort(names);
     return rc;
 }
@@ -109,25 +98,21 @@ int series_hold(const char *path)
     return fd;
 }
 
-static int sweep_one(void *context, const char *name)
-{
-    const struct listing *l = context;
-    if (name[0] != '.' || !text_ends_with(name + 1, UNFINISHED)) {
-        return 0;
-    }
-    OWNED char *whole = memory_copy(name + 1, strlen(name + 1) - strlen(UNFINISHED));
-    OWNED char *path = text_path(l->folder, name);
-    int fd = series_is_name(whole, l->job) ? series_hold(path) : -1;
-    int rc = fd < 0 ? 0 : tree_remove(path, l->e);
-    if (fd >= 0) {
-        close(fd);
-    }
-    return rc;
-}
-
 int series_sweep(const char *folder, const char *job, struct error *e)
 {
-    return disk_list(&disk_real, folder, sweep_one, &(struct listing){folder, job, NULL, e}, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, folder, &rc, e) {
+        if (file.name[0] != '.' || !text_ends_with(file.name + 1, UNFINISHED)) {
+            continue;
+        }
+        OWNED char *whole = memory_copy(file.name + 1, strlen(file.name + 1) - strlen(UNFINISHED));
+        int fd = series_is_name(whole, job) ? series_hold(file.path) : -1;
+        if (fd >= 0) {
+            rc = tree_remove(file.path, e);
+            close(fd);
+        }
+    }
+    return rc;
 }
 
 char *series_path_if_ours(const char *folder, const char *name, uint64_t store_id)

@@ -230,20 +230,6 @@ static int open_job(struct repair *r, struct error *e)
     return rc == 0 ? held_job_open(&r->job, &options, e) : rc;
 }
 
-struct withdrawal {
-    struct repair *repair;
-    const char *folder;
-    struct error *e;
-};
-
-static int withdraw(void *context, const char *name)
-{
-    const struct withdrawal *w = context;
-    OWNED char *path = text_path(w->folder, name);
-    uint16_t number = (uint16_t)strtoul(name, NULL, 10);
-    return number == 0 ? 0 : corrections_withdraw(w->repair->corrections, number, path, w->e);
-}
-
 static int hold(struct repair *r, struct takeover_plan *plan, struct error *e)
 {
     OWNED char *unsent = text_path(r->folder, UNSENT_FOLDER);
@@ -254,8 +240,11 @@ static int hold(struct repair *r, struct takeover_plan *plan, struct error *e)
     if (rc == 0 && r->span.last.index != plan->index) {
         rc = error_set(e, MILL_EREFUSED, "the job stopped waiting for the repair; try again");
     }
-    return rc == 0 ? disk_list(&disk_real, unsent, withdraw, &(struct withdrawal){r, unsent, e}, e)
-                   : rc;
+    FOR_EACH_FILE (file, &disk_real, unsent, &rc, e) {
+        uint16_t number = (uint16_t)strtoul(file.name, NULL, 10);
+        rc = number == 0 ? 0 : corrections_withdraw(r->corrections, number, file.path, e);
+    }
+    return rc;
 }
 
 static int write_corrections(struct repair *r, struct takeover_plan *plan, struct error *e)

@@ -35,22 +35,18 @@ char *folder_head_path(const struct folder_head *h, struct folder_version v, con
     return text_format("%s/" VERSION_FORMAT "%s", h->folder, v.number, v.token, ending);
 }
 
-static int find_head(void *context, const char *name)
-{
-    struct folder_version *newest = context;
-    struct folder_version v;
-    if (text_starts_with(name, HEAD_PREFIX) && parse_version(name + strlen(HEAD_PREFIX), &v) &&
-        v.number > newest->number) {
-        *newest = v;
-    }
-    return 0;
-}
-
 /* The writer may have died before its sync. */
 int folder_head_read(struct folder_head *h, struct error *e)
 {
     h->version = (struct folder_version){0};
-    int rc = disk_list(h->disk, h->folder, find_head, &h->version, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, h->disk, h->folder, &rc, e) {
+        struct folder_version v;
+        if (text_starts_with(file.name, HEAD_PREFIX) &&
+            parse_version(file.name + strlen(HEAD_PREFIX), &v) && v.number > h->version.number) {
+            h->version = v;
+        }
+    }
     rc = rc == 0 ? disk_sync_folder(h->disk, h->folder, e) : rc;
     return rc == MILL_ENOENT ? 0 : rc;
 }
@@ -73,22 +69,14 @@ int folder_head_write(const struct folder_head *h, struct folder_version v, cons
     return rc;
 }
 
-static int discard_file(void *context, const char *name)
-{
-    const struct folder_head *draft = context;
-    struct folder_version v;
-    if (parse_version(name, &v) && v.number == draft->version.number &&
-        v.token == draft->version.token) {
-        OWNED char *path = text_path(draft->folder, name);
-        (void)disk_remove(draft->disk, path, NULL);
-    }
-    return 0;
-}
-
 void folder_head_discard(const struct folder_head *h, struct folder_version v)
 {
-    struct folder_head draft = {h->disk, h->folder, v};
-    (void)disk_list(h->disk, h->folder, discard_file, &draft, NULL);
+    FOR_EACH_FILE (file, h->disk, h->folder, NULL, NULL) {
+        struct folder_version its;
+        if (parse_version(file.name, &its) && its.number == v.number && its.token == v.token) {
+            (void)disk_remove(h->disk, file.path, NULL);
+        }
+    }
 }
 
 /* Creating the first head would also succeed for a writer that comes late. So each one offers a
@@ -126,25 +114,15 @@ int folder_head_swap(struct folder_head *h, struct folder_version next, struct e
     return rc;
 }
 
-struct sweep {
-    const struct folder_head *head;
-    struct error *e;
-};
-
-static int sweep_file(void *context, const char *name)
-{
-    const struct sweep *s = context;
-    struct folder_version now = s->head->version;
-    struct folder_version v;
-    if (!parse_version(name, &v) || v.number > now.number ||
-        (v.number == now.number && v.token == now.token)) {
-        return 0;
-    }
-    OWNED char *path = text_path(s->head->folder, name);
-    return disk_remove(s->head->disk, path, s->e);
-}
-
 int folder_head_sweep(const struct folder_head *h, struct error *e)
 {
-    return disk_list(h->disk, h->folder, sweep_file, &(struct sweep){h, e}, e);
+    struct folder_version now = h->version;
+    int rc = 0;
+    FOR_EACH_FILE (file, h->disk, h->folder, &rc, e) {
+        struct folder_version v;
+        bool stays = !parse_version(file.name, &v) || v.number > now.number ||
+                     (v.number == now.number && v.token == now.token);
+        rc = stays ? 0 : disk_remove(h->disk, file.path, e);
+    }
+    return rc;
 }

@@ -15,27 +15,10 @@ struct part_file {
 };
 
 struct listing {
-    const struct old_parts *of;
     struct part_file *files;
     uint32_t count;
     uint64_t bytes;
 };
-
-static int add_file(void *context, const char *name)
-{
-    struct listing *l = context;
-    if (!text_starts_with(name, "part-")) {
-        return 0;
-    }
-    OWNED char *path = text_path(l->of->folder, name);
-    struct disk_entry entry;
-    if (disk_stat(l->of->disk, path, &entry, NULL) == 0 && entry.exists) {
-        l->files = memory_grow(l->files, (l->count + 1) * sizeof *l->files);
-        l->files[l->count++] = (struct part_file){memory_text(name), entry.size};
-        l->bytes += entry.size;
-    }
-    return 0;
-}
 
 /* Sorts by name, which is the order of epochs. */
 static int compare(const void *left, const void *right)
@@ -45,8 +28,16 @@ static int compare(const void *left, const void *right)
 
 static void list_files(const struct old_parts *o, struct listing *l)
 {
-    *l = (struct listing){.of = o};
-    disk_list(o->disk, o->folder, add_file, l, NULL);
+    *l = (struct listing){0};
+    FOR_EACH_FILE (file, o->disk, o->folder, NULL, NULL) {
+        struct disk_entry entry;
+        if (text_starts_with(file.name, "part-") &&
+            disk_stat(o->disk, file.path, &entry, NULL) == 0 && entry.exists) {
+            l->files = memory_grow(l->files, (l->count + 1) * sizeof *l->files);
+            l->files[l->count++] = (struct part_file){memory_text(file.name), entry.size};
+            l->bytes += entry.size;
+        }
+    }
     if (l->count > 1) {
         qsort(l->files, l->count, sizeof *l->files, compare);
     }

@@ -157,24 +157,6 @@ static int move_staged(const struct remote_folder *f, const struct mark *mark, s
     return rc == 0 ? staging_forget(&s, e) : rc;
 }
 
-struct recovery {
-    const struct remote_folder *f;
-    const struct mark *mark;
-    const char *committed; /* name prefix of the file that the mark commits */
-    struct error *e;
-};
-
-static int recover_file(void *context, const char *name)
-{
-    const struct recovery *r = context;
-    if (strcmp(name, MARK_FILE) == 0) {
-        return 0;
-    }
-    OWNED char *path = text_path(r->f->hidden, name);
-    return text_starts_with(name, r->committed) ? give_name(r->f, r->mark, path, r->e)
-                                                : disk_remove(r->f->disk, path, r->e);
-}
-
 /* Reads the mark, and ends the transaction that a crash or a failure interrupted. Needs the
  * lock. */
 static int recover(const struct remote_folder *f, struct mark *found, char **other, struct error *e)
@@ -186,8 +168,14 @@ static int recover(const struct remote_folder *f, struct mark *found, char **oth
     }
     OWNED char *name = mark_to_line(found);
     OWNED char *committed = text_format("%s.", name);
-    struct recovery r = {f, found, committed, e};
-    return disk_list(f->disk, f->hidden, recover_file, &r, e);
+    FOR_EACH_FILE (file, f->disk, f->hidden, &rc, e) {
+        if (text_starts_with(file.name, committed)) {
+            rc = give_name(f, found, file.path, e);
+        } else if (strcmp(file.name, MARK_FILE) != 0) {
+            rc = disk_remove(f->disk, file.path, e);
+        }
+    }
+    return rc;
 }
 
 /* --- rows --- */

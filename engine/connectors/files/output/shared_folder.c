@@ -48,34 +48,31 @@ static int read_text(const struct disk *disk, const char *path, char **text, str
 
 /* --- the folder's owner --- */
 
-/* Visits the STORE files of jobs that run outside a cluster. */
-struct search {
-    const struct target *names;
-    struct mark *found; /* NULL: rename the files, which stops their jobs */
-    struct error *e;
-};
-
-static int visit_store(void *context, const char *name)
+/* Visits the STORE files of jobs that run outside a cluster.
+ * @param found  NULL: rename the files, which stops their jobs */
+static int visit_stores(const struct target *t, struct mark *found, struct error *e)
 {
-    const struct search *s = context;
-    const struct disk *disk = s->names->disk;
-    if (!text_starts_with(name, HIDDEN_PREFIX)) {
-        return 0;
+    int rc = 0;
+    FOR_EACH_FILE (hidden, t->disk, t->folder, &rc, e) {
+        if (!text_starts_with(hidden.name, HIDDEN_PREFIX)) {
+            continue;
+        }
+        OWNED char *path = text_path(hidden.path, STORE_FILE);
+        OWNED char *text = NULL;
+        rc = read_text(t->disk, path, &text, e);
+        if (rc == 0 && found == NULL) {
+            OWNED char *aside = text_format("%s.former", path);
+            rc = disk_rename(t->disk, path, aside, e);
+            rc = rc == 0 ? disk_sync_folder(t->disk, hidden.path, e) : rc;
+        } else if (rc == 0) {
+            struct folder_mark mark;
+            rc = folder_mark_read(&(struct target){.disk = t->disk, .hidden = hidden.path}, &mark,
+                                  e);
+            *found = (struct mark){strtoull(text, NULL, 16), mark.epoch, MARK_ALL_ROWS, mark.id};
+        }
+        rc = rc == MILL_ENOENT ? 0 : rc;
     }
-    OWNED char *hidden = text_path(s->names->folder, name);
-    OWNED char *path = text_path(hidden, STORE_FILE);
-    OWNED char *text = NULL;
-    int rc = read_text(disk, path, &text, s->e);
-    if (rc == 0 && s->found == NULL) {
-        OWNED char *aside = text_format("%s.former", path);
-        rc = disk_rename(disk, path, aside, s->e);
-        rc = rc == 0 ? disk_sync_folder(disk, hidden, s->e) : rc;
-    } else if (rc == 0) {
-        struct folder_mark mark;
-        rc = folder_mark_read(&(struct target){.disk = disk, .hidden = hidden}, &mark, s->e);
-        *s->found = (struct mark){strtoull(text, NULL, 16), mark.epoch, MARK_ALL_ROWS, mark.id};
-    }
-    return rc == MILL_ENOENT ? 0 : rc;
+    return rc;
 }
 
 /* If another store owns the folder, replaces `found` with that store's mark. */
@@ -87,7 +84,7 @@ static int find_owner(const struct target *t, struct mark *found, struct error *
     int rc = read_text(t->disk, path, &text, e);
     (void)mark_from_line(text, &owner);
     if (rc == 0 || rc == MILL_ENOENT) {
-        rc = disk_list(t->disk, t->folder, visit_store, &(struct search){t, &owner, e}, e);
+        rc = visit_stores(t, &owner, e);
     }
     *found = owner.store_id != 0 && owner.store_id != t->store_id ? owner : *found;
     return rc == MILL_ENOENT ? 0 : rc;
@@ -105,8 +102,7 @@ static int become_owner(const struct shared_folder *f, struct folder_version nex
     rc = rc == 0 ? folder_head_write(&f->head, next, ".owner", line, e) : rc;
     rc = rc == 0 ? disk_rename(t->disk, draft, path, e) : rc;
     rc = rc == 0 ? disk_sync_folder(t->disk, folder, e) : rc;
-    return rc == 0 ? disk_list(t->disk, t->folder, visit_store, &(struct search){t, NULL, e}, e)
-                   : rc;
+    return rc == 0 ? visit_stores(t, NULL, e) : rc;
 }
 
 /* --- a transaction --- */

@@ -83,17 +83,6 @@ static int mark_unfinished(const char *folder, struct error *e)
     return rc == 0 ? disk_replace(&disk_real, path, "", 0, e) : rc;
 }
 
-struct clearing {
-    const char *folder;
-    struct error *e;
-};
-
-static int remove_rest(void *context, const char *name)
-{
-    const struct clearing *c = context;
-    return strcmp(name, "LOCK") == 0 ? 0 : remove_in(c->folder, name, c->e);
-}
-
 static void unlock(struct backup *b)
 {
     if (b->lock >= 0) {
@@ -111,20 +100,20 @@ static bool is_lock_in_place(const struct backup *b)
            held.st_ino == named.st_ino;
 }
 
-/* The links have no past/, but a copy of the data directory has. */
-static int stop_at_foreign(void *context, const char *name)
-{
-    (void)context;
-    bool is_temporary = text_ends_with(name, ".tmp") || text_ends_with(name, ".new");
-    OWNED char *stem = memory_copy(name, strlen(name) - (is_temporary ? strlen(".tmp") : 0));
-    return strcmp(name, "past") == 0 || (!restore_swap_is_data(stem) && strcmp(name, "LOCK") != 0);
-}
-
 /* Whether a person has made the folder, so that it must not be emptied. */
 static bool is_foreign(const char *folder)
 {
-    return file_is_symlink(folder) ||
-           disk_list(&disk_real, folder, stop_at_foreign, NULL, NULL) == 1;
+    FOR_EACH_FILE (file, &disk_real, folder, NULL, NULL) {
+        const char *name = file.name;
+        bool is_temporary = text_ends_with(name, ".tmp") || text_ends_with(name, ".new");
+        OWNED char *stem = memory_copy(name, strlen(name) - (is_temporary ? strlen(".tmp") : 0));
+        /* The links have no past/, but a copy of the data directory has. */
+        if (strcmp(name, "past") == 0 ||
+            (!restore_swap_is_data(stem) && strcmp(name, "LOCK") != 0)) {
+            return true;
+        }
+    }
+    return file_is_symlink(folder);
 }
 
 static int try_lock(struct backup *b, struct error *e)
@@ -169,7 +158,11 @@ int backup_clear(struct backup *b, struct error *e)
 {
     OWNED char *waiting = text_path(b->folder, WAITING_FOLDER);
     waiting_unlink(waiting);
-    return disk_list(&disk_real, b->folder, remove_rest, &(struct clearing){b->folder, e}, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, b->folder, &rc, e) {
+        rc = strcmp(file.name, "LOCK") == 0 ? 0 : remove_in(b->folder, file.name, e);
+    }
+    return rc;
 }
 
 /* LOCK is the last file to go: from then on, the folder may be the next holder's. */
@@ -196,26 +189,22 @@ static int copy_entry(const char *folder, const char *name, struct error *e)
     return rc;
 }
 
-static int add_if_open(void *names, const char *name)
-{
-    if (text_starts_with(name, "open-")) {
-        texts_add(names, memory_text(name));
-    }
-    return 0;
-}
-
 /* Copy the files that the job still writes to (pipeline/output/files/remote_roll.h). List them
  * first: a listing that runs meanwhile may find the new copies, again and again. */
 static int copy_open_files(const char *folder, struct error *e)
 {
-    struct texts names = {NULL, 0};
+    OWNED_TEXTS names = {NULL, 0};
     OWNED char *outbox = text_path(folder, "outbox");
-    int rc = disk_list(&disk_real, outbox, add_if_open, &names, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, outbox, &rc, e) {
+        if (text_starts_with(file.name, "open-")) {
+            texts_add(&names, memory_text(file.name));
+        }
+    }
     rc = rc == MILL_ENOENT ? 0 : rc;
     for (uint32_t i = 0; i < names.count && rc == 0; i++) {
         rc = copy_entry(outbox, names.items[i], e);
     }
-    texts_clear(&names);
     return rc;
 }
 

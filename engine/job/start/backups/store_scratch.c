@@ -59,30 +59,21 @@ static int make_folder(struct store_scratch *s, struct error *e)
     return 0;
 }
 
-struct filling {
-    const struct store_scratch *scratch;
-    const char *absolute; /* path of the original */
-    struct error *e;
-};
-
-static int add_file(void *context, const char *name)
+static int add_file(const struct store_scratch *s, const char *absolute, const char *name,
+                    struct error *e)
 {
-    const struct filling *f = context;
-    OWNED char *from = text_path(f->absolute, name);
-    OWNED char *to = text_path(f->scratch->folder, name);
+    OWNED char *from = text_path(absolute, name);
+    OWNED char *to = text_path(s->folder, name);
     if (text_ends_with(name, ".sst") || text_starts_with(name, "changes-")) {
-        return symlink(from, to) == 0 ? 0 : error_set_system(f->e, errno, "cannot link %s", to);
+        return symlink(from, to) == 0 ? 0 : error_set_system(e, errno, "cannot link %s", to);
     }
     bool is_read = text_ends_with(name, ".log") || text_starts_with(name, "MANIFEST-") ||
                    text_starts_with(name, "bulk-") || strcmp(name, "CURRENT") == 0;
-    int rc = is_read ? tree_copy(from, to, f->e) : 0;
+    int rc = is_read ? tree_copy(from, to, e) : 0;
     if (rc == MILL_ENOSPC) {
-        return error_prefix(
-            f->e, "%s has no room for a copy of %s; set TMPDIR: ", f->scratch->folder, name);
+        return error_prefix(e, "%s has no room for a copy of %s; set TMPDIR: ", s->folder, name);
     }
-    return rc == 0
-               ? 0
-               : error_set(f->e, MILL_ECORRUPT, "%s/%s cannot be read", f->scratch->original, name);
+    return rc == 0 ? 0 : error_set(e, MILL_ECORRUPT, "%s/%s cannot be read", s->original, name);
 }
 
 int store_scratch_begin(struct store_scratch *s, const char *data_path, const char *store,
@@ -96,8 +87,10 @@ int store_scratch_begin(struct store_scratch *s, const char *data_path, const ch
         return error_set(e, MILL_ECORRUPT, "%s: %s", s->original, strerror(errno));
     }
     int rc = make_folder(s, e);
-    struct filling f = {s, absolute, e};
-    return rc == 0 ? disk_list(&disk_real, s->original, add_file, &f, e) : rc;
+    FOR_EACH_FILE (file, &disk_real, s->original, &rc, e) {
+        rc = add_file(s, absolute, file.name, e);
+    }
+    return rc;
 }
 
 int store_scratch_begin_empty(struct store_scratch *s, struct error *e)

@@ -153,6 +153,13 @@ static bool is_adopted(const struct target *t, const char *store8)
     return t->adoption != NULL && adoption_takes(t->adoption, store8);
 }
 
+uint64_t target_own_epoch(const struct target *t, const char *name)
+{
+    char store8[STORE8_BYTES + 1];
+    uint64_t epoch = 0;
+    return target_parse_part(name, store8, &epoch) && strcmp(store8, t->store8) == 0 ? epoch : 0;
+}
+
 int target_is_hidden_name(void *context, const char *name)
 {
     (void)context;
@@ -214,16 +221,6 @@ int target_find_others(const struct target *t, struct error *e)
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
-static int scan_part(void *context, const char *name)
-{
-    struct scan *scan = context;
-    char store8[STORE8_BYTES + 1];
-    uint64_t epoch = 0;
-    bool is_ours = target_parse_part(name, store8, &epoch) && strcmp(store8, scan->t->store8) == 0;
-    scan->newest = is_ours && epoch > scan->newest ? epoch : scan->newest;
-    return 0;
-}
-
 /* "prefix-TIME" or "prefix-TIME.suffix" */
 static bool is_batch_of(const char *name, const char *prefix)
 {
@@ -243,11 +240,14 @@ static int scan_batch(void *context, const char *name)
     struct disk_entry entry;
     OWNED char *batch = text_path(scan->t->folder, name);
     int rc = disk_stat(scan->t->disk, batch, &entry, scan->e);
-    if (rc == 0 && entry.is_folder) {
-        rc = disk_list(scan->t->disk, batch, scan_part, scan, scan->e);
-        rc = rc == MILL_ENOENT ? 0 : rc; /* it was removed meanwhile */
+    if (rc != 0 || !entry.is_folder) {
+        return rc;
     }
-    return rc;
+    FOR_EACH_FILE (file, scan->t->disk, batch, &rc, scan->e) {
+        uint64_t epoch = target_own_epoch(scan->t, file.name);
+        scan->newest = epoch > scan->newest ? epoch : scan->newest;
+    }
+    return rc == MILL_ENOENT ? 0 : rc; /* it was removed meanwhile */
 }
 
 static int claim(struct target *t, struct error *e)
@@ -334,26 +334,13 @@ int target_open(struct target *t, struct store *store, uint64_t epoch, const cha
     return rc == 0 && noted != NOTED_CLAIMED ? target_claim(t, store, e) : rc;
 }
 
-struct clean_up {
-    struct target *t;
-    target_keep_fn keep;
-    void *context;
-    struct error *e;
-};
-
-static int clean_up_one(void *context, const char *name)
-{
-    struct clean_up *clean_up = context;
-    if (strcmp(name, STORE_FILE) == 0 || clean_up->keep(clean_up->context, name)) {
-        return 0;
-    }
-    OWNED char *path = target_hidden_path(clean_up->t, name);
-    return disk_remove(clean_up->t->disk, path, clean_up->e);
-}
-
 int target_clean_up(struct target *t, target_keep_fn keep, void *context, struct error *e)
 {
-    struct clean_up clean_up = {t, keep, context, e};
-    int rc = disk_list(t->disk, t->hidden, clean_up_one, &clean_up, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, t->disk, t->hidden, &rc, e) {
+        if (strcmp(file.name, STORE_FILE) != 0 && !keep(context, file.name)) {
+            rc = disk_remove(t->disk, file.path, e);
+        }
+    }
     return rc != 0 ? rc : FAILPOINT_RESULT(open_after_sweep, e);
 }

@@ -15,3 +15,6 @@ int target_read_store_file(const struct disk *disk, const char *hidden, uint64_t
 
 /** For disk_list. @return 1 if the name is that of any store's hidden folder; else 0 */
 int target_is_hidden_name(void *context, const char *name);
+
+/** @return the epoch of a part file of this store; 0 for any other name */
+uint64_t target_own_epoch(const struct target *t, const char *name);

@@ -131,27 +131,24 @@ static int remove_all(const struct target *t, const char *aside, struct error *e
     return rc == 0 ? disk_sync_folder(disk, t->folder, e) : rc;
 }
 
-static int find_later(void *context, const char *name)
+static int find_later(const struct target *t, const char *folder, uint64_t epoch, struct error *e)
 {
-    struct removal inner = *(struct removal *)context;
-    char store8[STORE8_BYTES + 1];
-    uint64_t epoch = 0;
-    if (target_parse_part(name, store8, &epoch)) {
-        return strcmp(store8, inner.store8) == 0 && epoch > inner.epoch;
+    int rc = 0;
+    FOR_EACH_FILE (file, t->disk, folder, &rc, e) {
+        if (target_own_epoch(t, file.name) > epoch) {
+            return 1;
+        }
+        if ((strchr(file.name, '=') != NULL || is_folder_of_batch(file.name)) &&
+            disk_list(t->disk, file.path, target_is_hidden_name, NULL, NULL) == 0) {
+            rc = find_later(t, file.path, epoch, e);
+        }
     }
-    if (strchr(name, '=') == NULL && !is_folder_of_batch(name)) {
-        return 0;
-    }
-    OWNED char *path = text_path(inner.folder, name);
-    inner.folder = path;
-    bool is_own_folder = disk_list(inner.disk, path, target_is_hidden_name, NULL, NULL) == 0;
-    return is_own_folder ? disk_list(inner.disk, path, find_later, &inner, inner.e) : 0;
+    return rc;
 }
 
 int target_has_later(const struct target *t, uint64_t epoch, struct error *e)
 {
-    struct removal parts = {t->disk, t->folder, t->store8, e, epoch, 0, NULL};
-    int rc = disk_list(t->disk, t->folder, find_later, &parts, e);
+    int rc = find_later(t, t->folder, epoch, e);
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
@@ -188,38 +185,28 @@ int target_remove(const struct disk *disk, const char *folder, uint64_t store_id
     return rc;
 }
 
-struct measure {
-    const struct target *t;
-    const char *folder;
-    uint64_t bytes;
-};
-
-static int measure_one(void *context, const char *name)
+static uint64_t measure(const struct target *t, const char *folder)
 {
-    struct measure *m = context;
-    char store8[STORE8_BYTES + 1];
-    uint64_t epoch = 0;
-    struct disk_entry entry = {.exists = false};
-    OWNED char *path = text_path(m->folder, name);
-    (void)disk_stat(m->t->disk, path, &entry, NULL);
-    if (!entry.is_folder) {
-        bool is_part = target_parse_part(name, store8, &epoch) && strcmp(store8, m->t->store8) == 0;
-        m->bytes += is_part || strcmp(m->folder, m->t->hidden) == 0 ? entry.size : 0;
-    } else if (strchr(name, '=') != NULL || is_folder_of_batch(name) ||
-               strcmp(path, m->t->hidden) == 0) {
-        struct measure inner = {m->t, path, 0};
-        (void)disk_list(m->t->disk, path, measure_one, &inner, NULL);
-        m->bytes += inner.bytes;
+    uint64_t bytes = 0;
+    FOR_EACH_FILE (file, t->disk, folder, NULL, NULL) {
+        struct disk_entry entry = {.exists = false};
+        (void)disk_stat(t->disk, file.path, &entry, NULL);
+        if (!entry.is_folder) {
+            bool is_ours = target_own_epoch(t, file.name) > 0 || strcmp(folder, t->hidden) == 0;
+            bytes += is_ours ? entry.size : 0;
+        } else if (strchr(file.name, '=') != NULL || is_folder_of_batch(file.name) ||
+                   strcmp(file.path, t->hidden) == 0) {
+            bytes += measure(t, file.path);
+        }
     }
-    return 0;
+    return bytes;
 }
 
 uint64_t target_measure(const struct disk *disk, const char *folder, uint64_t store_id)
 {
     struct target t;
     target_init(&t, disk, folder, store_id);
-    struct measure m = {&t, folder, 0};
-    (void)disk_list(disk, folder, measure_one, &m, NULL);
+    uint64_t bytes = measure(&t, folder);
     target_deinit(&t);
-    return m.bytes;
+    return bytes;
 }

@@ -178,23 +178,17 @@ int waiting_link(const struct output_env *env, const char *working, const char *
     return rc == 0 ? each(env->store, link_one, &l, e) : rc;
 }
 
-static int unlink_one(void *context, const char *name)
-{
-    char target[PATH_MAX];
-    OWNED char *path = text_path(context, name);
-    ssize_t size = readlink(path, target, sizeof target - 1);
-    target[size > 0 ? size : 0] = '\0';
-    const char *slash = strrchr(target, '/');
-    if (slash != NULL && text_starts_with(slash + 1, SECOND_NAME)) {
-        (void)unlink(target);
-    }
-    return 0;
-}
-
 void waiting_unlink(const char *folder)
 {
-    OWNED char *path = memory_text(folder);
-    (void)disk_list(&disk_real, folder, unlink_one, path, NULL);
+    FOR_EACH_FILE (file, &disk_real, folder, NULL, NULL) {
+        char target[PATH_MAX];
+        ssize_t size = readlink(file.path, target, sizeof target - 1);
+        target[size > 0 ? size : 0] = '\0';
+        const char *slash = strrchr(target, '/');
+        if (slash != NULL && text_starts_with(slash + 1, SECOND_NAME)) {
+            (void)unlink(target);
+        }
+    }
 }
 
 bool waiting_needs(const struct output_env *env, const char *name)

@@ -81,36 +81,23 @@ static bool read_name(const char *name, uint64_t *start, uint64_t *text)
     return true;
 }
 
-struct finding {
-    const struct disk *disk;
-    const char *folder;
-    struct receiver_files *files;
-    struct error *e;
-};
-
-static int find_one(void *context, const char *name)
-{
-    struct finding *f = context;
-    uint64_t start = 0;
-    uint64_t text = 0;
-    if (!read_name(name, &start, &text)) {
-        return 0;
-    }
-    char *path = text_path(f->folder, name);
-    struct disk_entry entry;
-    int rc = disk_stat(f->disk, path, &entry, f->e);
-    memory_free(path);
-    if (rc == 0 && entry.exists && !entry.is_folder) {
-        receiver_files_add(f->files, start, text)->end = start + entry.size;
-    }
-    return rc;
-}
-
 int receiver_files_find(const struct disk *disk, const char *folder, struct receiver_files *s,
                         struct error *e)
 {
-    struct finding f = {disk, folder, s, e};
-    return disk_list(disk, folder, find_one, &f, e);
+    int rc = 0;
+    FOR_EACH_FILE (file, disk, folder, &rc, e) {
+        uint64_t start = 0;
+        uint64_t text = 0;
+        if (!read_name(file.name, &start, &text)) {
+            continue;
+        }
+        struct disk_entry entry;
+        rc = disk_stat(disk, file.path, &entry, e);
+        if (rc == 0 && entry.exists && !entry.is_folder) {
+            receiver_files_add(s, start, text)->end = start + entry.size;
+        }
+    }
+    return rc;
 }
 
 /* --- lines that did not end --- */
