@@ -55,11 +55,7 @@ static int move(struct inverse_run *w, enum input input, struct slice key, int64
         .order = (uint64_t)time_ms,
         .cell = *cell,
     };
-    int rc = shuffle_add_entry(&w->moves, &entry);
-    if (rc != 0) {
-        *e = w->moves.error;
-    }
-    return rc;
+    return shuffle_put(&w->moves, &entry, e);
 }
 
 /* --- parts of earlier batches --- */

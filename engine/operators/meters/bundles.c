@@ -114,11 +114,7 @@ struct dividing {
 
 static int copy_entry(struct dividing *d, const struct shuffle_entry *entry, struct error *e)
 {
-    int rc = shuffle_add_entry(d->singles, entry);
-    if (rc != 0) {
-        *e = d->singles->error;
-    }
-    return rc;
+    return shuffle_put(d->singles, entry, e);
 }
 
 /* Copies have the position of their bundle, and stay in the order in which they are added. */

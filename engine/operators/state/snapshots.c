@@ -56,11 +56,7 @@ static int add_change(struct mill_shuffle *s, const struct snapshot_change *chan
     if (entry.cell.kind == MILL_EMPTY) {
         entry.cell = (struct mill_cell){.kind = MILL_NUMBER}; /* a mark: the key has no state now */
     }
-    int rc = shuffle_add_entry(s, &entry);
-    if (rc != 0) {
-        *e = s->error;
-    }
-    return rc;
+    return shuffle_put(s, &entry, e);
 }
 
 int snapshots_tell(struct host *h, uint32_t to, const struct snapshot_change *change,

@@ -128,6 +128,17 @@ void shuffle_locate(struct mill_shuffle *s, uint32_t index, struct shuffle_entry
  * Fails like shuffle_add. */
 int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given);
 
+/** The same for a stage's own shuffle: a failure also sets `e` to the shuffle's error. */
+static inline int shuffle_put(struct mill_shuffle *s, const struct shuffle_entry *given,
+                              struct error *e)
+{
+    int rc = shuffle_add_entry(s, given);
+    if (rc != 0) {
+        *e = s->error;
+    }
+    return rc;
+}
+
 /** Append the touched keys of a sealed table, without copying: the table stays as it is until
  * shuffle_clear or shuffle_spill. */
 void shuffle_add_table(struct mill_shuffle *s, const struct table *t);

@@ -109,10 +109,7 @@ static int add_record(struct sorting *s, struct shuffle_entry entry, struct erro
         entry.key_size = (uint32_t)s->bytes.size;
         entry.key_group = first_group_of_shard(s->c->task->shard);
     }
-    int rc = shuffle_add_entry(to, &entry);
-    if (rc != 0) {
-        *e = to->error;
-    }
+    int rc = shuffle_put(to, &entry, e);
     return rc == MILL_ELIMIT ? held_damaged(e) : rc;
 }
 

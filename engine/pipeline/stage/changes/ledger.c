@@ -368,11 +368,7 @@ static int note_seen(struct ledgers *all, struct slice id, uint16_t input, struc
         .input = input,
         .cell = {.kind = MILL_NUMBER},
     };
-    int rc = id.size <= ELEMENT_KEY_BYTES_MAX ? shuffle_add_entry(&all->seen, &entry) : 0;
-    if (rc != 0) {
-        *e = all->seen.error;
-    }
-    return rc;
+    return id.size <= ELEMENT_KEY_BYTES_MAX ? shuffle_put(&all->seen, &entry, e) : 0;
 }
 
 /* @param given  how many ids at the end are of a chunk */
