@@ -232,35 +232,25 @@ static int read_moves(struct inverse_run *w, struct merge *m, const struct shuff
 }
 
 /* Go through all keys that have a value or parts, in key order. */
-static int run_keys(struct inverse_run *w, struct merge *m, struct state_scan *scan,
-                    struct error *e)
-{
-    const struct shuffle_entry *entry = NULL;
-    int moved = merge_next(m, &entry, e);
-    int kept = state_scan_next(scan, e);
-    while (moved >= 0 && kept >= 0 && moved + kept > 0) {
-        int order = state_scan_order(scan, kept, entry, moved);
-        struct slice key = order <= 0 ? (struct slice){entry->key, entry->key_size} : scan->key;
-        struct mill_group *g = stage_chunk_add_group(w->c, key.data, (uint32_t)key.size);
-        g->start_ms = (double)(w->before_ms > w->from_ms ? w->before_ms : w->from_ms);
-        int rc = order >= 0 ? set_value(w, g, scan->value, e) : 0;
-        moved = rc == 0 && order <= 0 ? read_moves(w, m, &entry, g, e) : moved;
-        kept = rc == 0 && order >= 0 ? state_scan_next(scan, e) : kept;
-        rc = rc == 0 && stage_chunk_is_full(w->c) ? flush(w, e) : rc;
-        kept = rc != 0 ? rc : kept;
-    }
-    int rc = moved < 0 ? moved : kept < 0 ? kept : 0;
-    return rc == 0 ? flush(w, e) : rc;
-}
-
-static int run_moves(void *context, struct merge *m, struct error *e)
+static int run_keys(void *context, struct merge *m, struct error *e)
 {
     struct inverse_run *w = context;
-    struct state_scan scan;
-    state_scan_open(&scan, w->c->task);
-    int rc = run_keys(w, m, &scan, e);
-    state_scan_close(&scan);
-    return rc;
+    struct state_merge k = {.merge = m};
+    int rc = 0;
+    state_scan_open(&k.scan, w->c->task);
+    while (rc == 0 && (rc = state_merge_next(&k, e)) == 1) {
+        struct mill_group *g = stage_chunk_add_group(w->c, k.key.data, (uint32_t)k.key.size);
+        g->start_ms = (double)(w->before_ms > w->from_ms ? w->before_ms : w->from_ms);
+        rc = k.has_state ? set_value(w, g, k.scan.value, e) : 0;
+        if (rc == 0 && k.has_records) {
+            k.entries_left = read_moves(w, m, &k.entry, g, e);
+        }
+        if (rc == 0 && k.entries_left >= 0 && stage_chunk_is_full(w->c)) {
+            rc = flush(w, e);
+        }
+    }
+    state_scan_close(&k.scan);
+    return rc == 0 ? flush(w, e) : rc;
 }
 
 static int run(struct stage_chunk *c, struct error *e)
@@ -280,7 +270,7 @@ static int run(struct stage_chunk *c, struct error *e)
     shuffle_init(&w.moves, c->h->options.spill_folder, MOVES_BYTES_MAX);
     int rc = take_parts(&w, e);
     rc = rc == 0 ? shard_read_keys(c->task, NULL, put_part, &w, e) : rc;
-    rc = rc == 0 && w.end_ms > 0 ? shard_read_own(c->task, &w.moves, run_moves, &w, e) : rc;
+    rc = rc == 0 && w.end_ms > 0 ? shard_read_own(c->task, &w.moves, run_keys, &w, e) : rc;
     shuffle_deinit(&w.moves);
     buffer_deinit(&w.part);
     return rc;

@@ -106,32 +106,23 @@ static int add_stored(struct stage_chunk *c, const struct state_scan *scan, stru
 }
 
 /* Go through all keys that the store has or that changed, in key order. */
-static int run_keys(struct stage_chunk *c, struct merge *m, struct state_scan *scan,
-                    struct error *e)
-{
-    const struct shuffle_entry *entry = NULL;
-    int told = merge_next(m, &entry, e);
-    int stored = state_scan_next(scan, e);
-    while (told >= 0 && stored >= 0 && told + stored > 0) {
-        int order = state_scan_order(scan, stored, entry, told);
-        int rc = order > 0 ? add_stored(c, scan, e) : 0;
-        told = order <= 0 ? add_told(c, m, &entry, e) : told;
-        stored = rc == 0 && told >= 0 && order >= 0 ? state_scan_next(scan, e) : stored;
-        rc = rc == 0 && stage_chunk_is_full(c) ? stage_chunk_flush(c, e) : rc;
-        stored = rc != 0 ? rc : stored;
-    }
-    int rc = told < 0 ? told : stored < 0 ? stored : 0;
-    return rc == 0 ? stage_chunk_flush(c, e) : rc;
-}
-
-static int run_told(void *context, struct merge *m, struct error *e)
+static int run_keys(void *context, struct merge *m, struct error *e)
 {
     struct stage_chunk *c = context;
-    struct state_scan scan;
-    state_scan_open(&scan, c->task);
-    int rc = run_keys(c, m, &scan, e);
-    state_scan_close(&scan);
-    return rc;
+    struct state_merge k = {.merge = m};
+    int rc = 0;
+    state_scan_open(&k.scan, c->task);
+    while (rc == 0 && (rc = state_merge_next(&k, e)) == 1) {
+        rc = k.has_records ? 0 : add_stored(c, &k.scan, e);
+        if (rc == 0 && k.has_records) {
+            k.entries_left = add_told(c, m, &k.entry, e);
+        }
+        if (rc == 0 && k.entries_left >= 0 && stage_chunk_is_full(c)) {
+            rc = stage_chunk_flush(c, e);
+        }
+    }
+    state_scan_close(&k.scan);
+    return rc == 0 ? stage_chunk_flush(c, e) : rc;
 }
 
 struct sliced {
@@ -161,7 +152,7 @@ static int run(struct stage_chunk *c, struct error *e)
     struct sliced sliced = {.c = c};
     shuffle_init(&sliced.states, c->h->options.spill_folder, SLICED_BYTES_MAX);
     int rc = state_values_each_in_bulk(STATE_OF(c->task), add_sliced, &sliced, e);
-    rc = rc == 0 ? shard_read(c->task, &sliced.states, run_told, c, e) : rc;
+    rc = rc == 0 ? shard_read(c->task, &sliced.states, run_keys, c, e) : rc;
     shuffle_deinit(&sliced.states);
     return rc;
 }

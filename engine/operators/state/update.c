@@ -53,7 +53,7 @@ static int flush(struct stage_chunk *c, struct error *e)
     return rc;
 }
 
-/* @return 1, or MILL_ECORRUPT */
+/* @return 0, or MILL_ECORRUPT */
 static int set_state(struct stage_chunk *c, struct mill_group *g, const struct state_scan *scan,
                      struct error *e)
 {
@@ -63,44 +63,28 @@ static int set_state(struct stage_chunk *c, struct mill_group *g, const struct s
     const char *bytes = arena_copy(&c->h->arena, value.data, value.size);
     g->state = cell_of_msgpack((struct slice){bytes, value.size});
     g->changed = (scan->is_initial ? GROUP_INITIAL : 0) | (old > 0 ? GROUP_OLD : 0);
-    return rc == 0 ? 1 : rc;
+    return rc;
 }
 
 /* Go through all keys that have state or records, in key order. */
-static int run_keys(struct stage_chunk *c, struct merge *m, struct state_scan *scan,
-                    struct error *e)
-{
-    const struct shuffle_entry *entry = NULL;
-    int data = merge_next(m, &entry, e);
-    int state = state_scan_next(scan, e);
-    while (data >= 0 && state >= 0 && (data == 1 || state == 1)) {
-        int order = state_scan_order(scan, state, entry, data);
-        struct mill_group *g =
-            order <= 0 ? stage_chunk_add_group(c, entry->key, entry->key_size)
-                       : stage_chunk_add_group(c, scan->key.data, (uint32_t)scan->key.size);
-        state = order >= 0 ? set_state(c, g, scan, e) : state;
-        if (order <= 0) {
-            data = stage_chunk_read_key(c, m, &entry, g, e);
-        }
-        if (order >= 0 && data >= 0 && state > 0) {
-            state = state_scan_next(scan, e);
-        }
-        bool is_full = data >= 0 && state >= 0 && stage_chunk_is_full(c);
-        int flushed = is_full ? flush(c, e) : 0;
-        state = flushed != 0 ? flushed : state;
-    }
-    int rc = data < 0 ? data : state < 0 ? state : 0;
-    return rc == 0 ? flush(c, e) : rc;
-}
-
-static int run_records(void *context, struct merge *m, struct error *e)
+static int run_keys(void *context, struct merge *m, struct error *e)
 {
     struct stage_chunk *c = context;
-    struct state_scan scan;
-    state_scan_open(&scan, c->task);
-    int rc = run_keys(c, m, &scan, e);
-    state_scan_close(&scan);
-    return rc;
+    struct state_merge k = {.merge = m};
+    int rc = 0;
+    state_scan_open(&k.scan, c->task);
+    while (rc == 0 && (rc = state_merge_next(&k, e)) == 1) {
+        struct mill_group *g = stage_chunk_add_group(c, k.key.data, (uint32_t)k.key.size);
+        rc = k.has_state ? set_state(c, g, &k.scan, e) : 0;
+        if (rc == 0 && k.has_records) {
+            k.entries_left = stage_chunk_read_key(c, m, &k.entry, g, e);
+        }
+        if (rc == 0 && k.entries_left >= 0 && stage_chunk_is_full(c)) {
+            rc = flush(c, e);
+        }
+    }
+    state_scan_close(&k.scan);
+    return rc == 0 ? flush(c, e) : rc;
 }
 
 /* Store a new operator's initial states unchanged, because its input comes only later. */
@@ -128,7 +112,7 @@ static int run(struct stage_chunk *c, struct error *e)
     }
     struct migration migration;
     int rc = migration_begin(&migration, c, NULL, NULL, e);
-    rc = rc == 0 ? shard_read(c->task, NULL, run_records, c, e) : rc;
+    rc = rc == 0 ? shard_read(c->task, NULL, run_keys, c, e) : rc;
     migration_end(&migration);
     return rc;
 }

@@ -53,10 +53,26 @@ static int compare(const struct state_scan *s, const struct shuffle_entry *entry
     return key_compare(entry->key, entry->key_size, s->key.data, s->key.size);
 }
 
-int state_scan_order(const struct state_scan *s, int has_state, const struct shuffle_entry *entry,
-                     int has_entry)
+int state_merge_next(struct state_merge *k, struct error *e)
 {
-    return has_entry == 0 ? 1 : has_state == 0 ? -1 : compare(s, entry);
+    bool is_first = !k->has_state && !k->has_records;
+    if (is_first) {
+        k->entries_left = merge_next(k->merge, &k->entry, e);
+    }
+    if (k->entries_left < 0) {
+        return k->entries_left;
+    }
+    if (is_first || k->has_state) {
+        k->states_left = state_scan_next(&k->scan, e);
+    }
+    if (k->states_left < 0 || k->states_left + k->entries_left == 0) {
+        return k->states_left;
+    }
+    int order = k->entries_left == 0 ? 1 : k->states_left == 0 ? -1 : compare(&k->scan, k->entry);
+    k->has_records = order <= 0;
+    k->has_state = order >= 0;
+    k->key = k->has_records ? (struct slice){k->entry->key, k->entry->key_size} : k->scan.key;
+    return 1;
 }
 
 static int compare_initial(const struct stage_initial *i, uint16_t key_group, struct slice key)

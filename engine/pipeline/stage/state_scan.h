@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 #include "base/error.h"
+#include "pipeline/flow/merge.h"
 #include "pipeline/flow/shuffle.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/stage/types/state_map.h"
@@ -24,13 +25,20 @@ void state_scan_open(struct state_scan *s, const struct stage_task *task);
 void state_scan_close(struct state_scan *s);
 /** @return 1, 0 at the end, MILL_ECORRUPT, MILL_EIO */
 int state_scan_next(struct state_scan *s, struct error *e);
-/**
- * Compares the entry's key with the scan's current key.
- * @param has_state, has_entry 0 if that side has ended; they must not both be 0
- * @return below 0 if the entry's key comes before the current one, 0 if they are equal
- */
-int state_scan_order(const struct state_scan *s, int has_state, const struct shuffle_entry *entry,
-                     int has_entry);
+/** The keys that have a state or records, in key order. The caller sets `merge`, opens `scan`. */
+struct state_merge {
+    struct state_scan scan; /**< is at the key's state, if it has one */
+    struct merge *merge;
+    const struct shuffle_entry *entry; /**< the key's first record, if it has any */
+    int entries_left; /**< the caller reads a key's records, and sets this as merge_next returns */
+    int states_left;
+    struct slice key; /**< borrowed until its records are read */
+    bool has_state;
+    bool has_records;
+};
+
+/** @return as state_scan_next, or an error in entries_left */
+int state_merge_next(struct state_merge *k, struct error *e);
 
 /** Returns the state that a new operator starts with for a key, or NULL. */
 const struct stage_initial *state_initial_find(const struct stage_task *task, struct slice key);

@@ -153,8 +153,11 @@ static void a_record_is_before_at_or_behind_the_current_key(void **state)
         struct shuffle_entry entry = {.key = x->initial[i].key,
                                       .key_size = x->initial[i].key_size,
                                       .key_group = x->initial[i].key_group};
-        int order = state_scan_order(&scan, 1, &entry, 1);
-        assert_true(i == 0 ? order < 0 : i == 1 ? order == 0 : order > 0);
+        struct state_merge k = {scan, .entry = &entry, .entries_left = 1, .states_left = 1,
+                                .has_records = true};
+        assert_int_equal(state_merge_next(&k, NULL), 1);
+        assert_int_equal(k.has_records, i <= 1);
+        assert_int_equal(k.has_state, i >= 1);
     }
     state_scan_close(&scan);
 }
