@@ -135,10 +135,8 @@ static int find_watermark(struct state_subject *s, struct identity_times times, 
 
 static int find_times(struct state_subject *s, struct error *e)
 {
-    OWNED_BUFFER bytes = {.max = META_BYTES_MAX};
     struct epoch_record last = {.number = 0};
-    int rc = meta_find(s->store, meta_key(META_EPOCH), &bytes, e);
-    rc = rc == 1 ? epoch_record_decode(buffer_slice(&bytes), &last, e) : rc;
+    int rc = epoch_record_load(s->store, &last, e);
     s->time_ms = last.time_ms;
     s->clock_ms = last.clock_ms;
     epoch_record_deinit(&last);

@@ -48,10 +48,8 @@ static void begin_line(struct exporting *w, const char *member, const char *name
 
 static int add_head(struct exporting *w, struct error *e)
 {
-    OWNED_BUFFER bytes = {.max = BYTES_MAX};
     struct epoch_record last = {.number = 0};
-    int rc = meta_find(w->x->store, meta_key(META_EPOCH), &bytes, e);
-    rc = rc == 1 ? epoch_record_decode(buffer_slice(&bytes), &last, e) : rc;
+    int rc = epoch_record_load(w->x->store, &last, e);
     epoch_record_deinit(&last);
     w->x->batch = last.number;
     (void)!buffer_printf(&w->lines, "{\"export\":%d,\"batch\":%" PRIu64, STATE_LINES_VERSION,
