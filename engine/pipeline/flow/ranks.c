@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/sift.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/flow/shuffle.h"
 
@@ -50,34 +51,9 @@ static bool is_worse(const struct kept *a, const struct kept *b)
     return ranked_compare(&a->rank, &b->rank) > 0;
 }
 
-static void swap(struct kept_list *l, uint32_t a, uint32_t b)
-{
-    struct kept entry = l->entries[a];
-    l->entries[a] = l->entries[b];
-    l->entries[b] = entry;
-}
-
-static void sift_up(struct kept_list *l, uint32_t at)
-{
-    while (at > 0 && is_worse(&l->entries[at], &l->entries[(at - 1) / 2])) {
-        swap(l, at, (at - 1) / 2);
-        at = (at - 1) / 2;
-    }
-}
-
 static void sift_down(struct kept_list *l)
 {
-    uint32_t at = 0;
-    for (uint32_t child = 1; child < l->count; child = 2 * at + 1) {
-        if (child + 1 < l->count && is_worse(&l->entries[child + 1], &l->entries[child])) {
-            child++;
-        }
-        if (!is_worse(&l->entries[child], &l->entries[at])) {
-            return;
-        }
-        swap(l, at, child);
-        at = child;
-    }
+    SIFT_DOWN(l->entries, l->count, is_worse);
 }
 
 static void grow(struct table *t, struct kept_list *l)
@@ -127,7 +103,8 @@ static void keep(struct table *t, uint32_t slot, const struct ranked *rank,
         }
         l->entries[l->count] = (struct kept){0};
         set_entry(t, &l->entries[l->count], rank);
-        sift_up(l, l->count++);
+        SIFT_UP(l->entries, l->count, is_worse);
+        l->count++;
     }
     if (l->count == t->best_count) {
         t->shared.slots[slot].num = l->entries[0].rank.score;

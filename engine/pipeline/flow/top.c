@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/sift.h"
 #include "pipeline/data/key.h"
 #include "pipeline/flow/shuffle.h"
 
@@ -64,34 +65,10 @@ static int compare_entries(const void *left, const void *right)
     return compare(left, right);
 }
 
-static void swap(struct mill_top *t, uint32_t a, uint32_t b)
-{
-    struct top_entry entry = t->entries[a];
-    t->entries[a] = t->entries[b];
-    t->entries[b] = entry;
-}
-
 /* The worst entry is on top of the heap, so that a better entry can replace it. */
-static void sift_up(struct mill_top *t, uint32_t at)
+static bool is_worse(const struct top_entry *a, const struct top_entry *b)
 {
-    while (at > 0 && compare(&t->entries[at], &t->entries[(at - 1) / 2]) > 0) {
-        swap(t, at, (at - 1) / 2);
-        at = (at - 1) / 2;
-    }
-}
-
-static void sift_down(struct mill_top *t, uint32_t at)
-{
-    for (uint32_t child = 2 * at + 1; child < t->count; child = 2 * at + 1) {
-        if (child + 1 < t->count && compare(&t->entries[child + 1], &t->entries[child]) > 0) {
-            child++;
-        }
-        if (compare(&t->entries[child], &t->entries[at]) <= 0) {
-            return;
-        }
-        swap(t, at, child);
-        at = child;
-    }
+    return compare(a, b) > 0;
 }
 
 bool mill_top_wants(const struct mill_top *t, double score)
@@ -113,7 +90,8 @@ static void put(struct mill_top *t, const struct top_entry *entry)
     if (t->count < t->max) {
         t->entries = memory_room(t->entries, t->count, &t->capacity, sizeof *t->entries);
         t->entries[t->count] = *entry;
-        sift_up(t, t->count++);
+        SIFT_UP(t->entries, t->count, is_worse);
+        t->count++;
         return;
     }
     if (compare(entry, &t->entries[0]) >= 0) {
@@ -122,7 +100,7 @@ static void put(struct mill_top *t, const struct top_entry *entry)
     }
     memory_free(t->entries[0].bytes);
     t->entries[0] = *entry;
-    sift_down(t, 0);
+    SIFT_DOWN(t->entries, t->count, is_worse);
 }
 
 int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *key,
