@@ -237,26 +237,18 @@ static int read_entry(struct store_bulk *bulk, const struct rocksdb_store *s, co
     return rc == 0 && !file.exists ? report_damage(s, path, e) : rc;
 }
 
-struct search {
-    const struct store_bulk *noted;
-    const char *folder;
-};
-
-static int remove_stale(void *context, const char *name)
+static bool is_stale(const struct store_bulk *noted, const char *name)
 {
-    const struct search *search = context;
     if (!text_starts_with(name, FILE_PREFIX)) {
-        return 0;
+        return false;
     }
     uint64_t number = strtoull(name + strlen(FILE_PREFIX), NULL, 10);
     for (enum store_family f = 0; f < STORE_FAMILY_COUNT; f++) {
-        if (search->noted->numbers[f] == number) {
-            return 0;
+        if (noted->numbers[f] == number) {
+            return false;
         }
     }
-    OWNED char *path = text_path(search->folder, name);
-    (void)disk_remove(&disk_real, path, NULL);
-    return 0;
+    return true;
 }
 
 int store_bulk_find(struct store_bulk *bulk, struct rocksdb_store *s, struct error *e)
@@ -274,6 +266,10 @@ int store_bulk_find(struct store_bulk *bulk, struct rocksdb_store *s, struct err
         rc = read_entry(bulk, s, note + at, e);
     }
     rocksdb_free(note);
-    struct search search = {bulk, s->path};
-    return rc == 0 ? disk_list(&disk_real, s->path, remove_stale, &search, e) : rc;
+    FOR_EACH_FILE (file, &disk_real, s->path, &rc, e) {
+        if (is_stale(bulk, file.name)) {
+            (void)disk_remove(&disk_real, file.path, NULL);
+        }
+    }
+    return rc;
 }

@@ -12,23 +12,20 @@
 #define ROOM_FACTOR    4
 #define ROOM_BYTES_MIN (2 * GIB)
 
-static int stop_at_data(void *context, const char *name)
-{
-    (void)context;
-    return text_ends_with(name, ".sst") || text_ends_with(name, ".log") ? 1 : 0;
-}
-
 static int make_room_for_new(const struct disk *d, const char *path, struct error *e)
 {
     OWNED char *above = text_folder_of(path);
     int rc = disk_make_folder(d, path, e);
     rc = rc == 0 ? disk_sync_folder(d, above, e) : rc;
-    rc = rc == 0 ? disk_list(d, path, stop_at_data, NULL, e) : rc;
-    return rc != 1 ? rc
-                   : error_set(e, MILL_ECORRUPT,
-                               "%s: there is data, but the file CURRENT is missing; restore the "
-                               "data directory from a backup, or start over with --fresh",
-                               path);
+    FOR_EACH_FILE (file, d, path, &rc, e) {
+        if (text_ends_with(file.name, ".sst") || text_ends_with(file.name, ".log")) {
+            return error_set(e, MILL_ECORRUPT,
+                             "%s: there is data, but the file CURRENT is missing; restore the "
+                             "data directory from a backup, or start over with --fresh",
+                             path);
+        }
+    }
+    return rc;
 }
 
 int store_folder_prepare(const char *path, bool create, struct error *e)
@@ -43,31 +40,14 @@ int store_folder_prepare(const char *path, bool create, struct error *e)
                   : error_set(e, MILL_ENOENT, "%s: it does not exist", path);
 }
 
-struct notes {
-    const struct disk *disk;
-    const char *folder;
-};
-
-static int remove_note(void *context, const char *name)
-{
-    const struct notes *n = context;
-    if (strcmp(name, "LOG") == 0 || text_starts_with(name, "LOG.old.")) {
-        OWNED char *path = text_path(n->folder, name);
-        (void)disk_remove(n->disk, path, NULL);
-    }
-    return 0;
-}
-
 void store_folder_remove_notes(const char *path)
 {
-    struct notes notes = {&disk_real, path};
-    (void)disk_list(&disk_real, path, remove_note, &notes, NULL);
+    FOR_EACH_FILE (file, &disk_real, path, NULL, NULL) {
+        if (strcmp(file.name, "LOG") == 0 || text_starts_with(file.name, "LOG.old.")) {
+            (void)disk_remove(&disk_real, file.path, NULL);
+        }
+    }
 }
-
-struct logs {
-    const char *folder;
-    struct error *error;
-};
 
 int store_folder_sync_log(const char *path, struct error *e)
 {
@@ -78,43 +58,28 @@ int store_folder_sync_log(const char *path, struct error *e)
     return rc == MILL_ENOENT ? 0 : rc; /* a log that is gone is in RocksDB's tables */
 }
 
-static int sync_log(void *context, const char *name)
-{
-    const struct logs *logs = context;
-    if (!text_ends_with(name, ".log")) {
-        return 0;
-    }
-    OWNED char *path = text_path(logs->folder, name);
-    return store_folder_sync_log(path, logs->error);
-}
-
 int store_folder_sync_logs(const char *path, struct error *e)
 {
-    struct logs logs = {path, e};
-    return disk_list(&disk_real, path, sync_log, &logs, e);
-}
-
-struct sizes {
-    const char *folder;
-    uint64_t bytes;
-};
-
-static int add_size(void *context, const char *name)
-{
-    struct sizes *sizes = context;
-    struct disk_entry entry;
-    OWNED char *path = text_path(sizes->folder, name);
-    if (text_ends_with(name, ".sst") && disk_stat(&disk_real, path, &entry, NULL) == 0) {
-        sizes->bytes += entry.size;
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, path, &rc, e) {
+        rc = text_ends_with(file.name, ".log") ? store_folder_sync_log(file.path, e) : 0;
     }
-    return 0;
+    return rc;
 }
 
 bool store_folder_has_room(const char *path)
 {
+    uint64_t table_bytes = 0;
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, path, &rc, NULL) {
+        struct disk_entry entry;
+        if (text_ends_with(file.name, ".sst") &&
+            disk_stat(&disk_real, file.path, &entry, NULL) == 0) {
+            table_bytes += entry.size;
+        }
+    }
     struct statvfs disk;
-    struct sizes tables = {path, 0};
     uint64_t spare = failpoint_limit("TIDEMILL_TEST_ROOM_BYTES", ROOM_BYTES_MIN);
-    return statvfs(path, &disk) == 0 && disk_list(&disk_real, path, add_size, &tables, NULL) == 0 &&
-           (uint64_t)disk.f_bavail * disk.f_frsize >= ROOM_FACTOR * tables.bytes + spare;
+    return rc == 0 && statvfs(path, &disk) == 0 &&
+           (uint64_t)disk.f_bavail * disk.f_frsize >= ROOM_FACTOR * table_bytes + spare;
 }
