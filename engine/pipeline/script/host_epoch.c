@@ -151,6 +151,7 @@ void host_begin(struct host *h, const struct host_epoch *epoch)
         h->tees[i].count = 0; /* an abandoned run may have left records in it */
     }
     clear_full_splitters(h);
+    host_lua_check_captured(h, false);
     clear_counts(h);
     error_clear(&h->failure.fatal);
     if (side_reader_refresh(&h->sides)) {

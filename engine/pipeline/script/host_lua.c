@@ -330,6 +330,7 @@ static int link_segments(struct host *h, struct error *e)
 
 static int open_state(struct host *h, struct error *e)
 {
+    h->linked_ref = LUA_NOREF;
     struct lua_options options = {
         .modules = h->options.modules,
         .memory_max = h->graph->options.memory_max,
@@ -372,6 +373,7 @@ int host_create(const struct host_options *options, struct host **result, struct
 void host_destroy(struct host *h)
 {
     join_keys_end(h->graph);
+    host_lua_check_captured(h, true);
     doubts_note_suspected();
     close_state(h);
     host_free(h);
@@ -396,6 +398,24 @@ void host_lua_forget(struct host *h, const char *function, uint32_t index)
     int rc = lua_pcall(L, 1, 0, 0);
     check(rc == 0);
     lua_pop(L, 1);
+    heap_lower(&h->lua.heap);
+}
+
+void host_lua_check_captured(struct host *h, bool is_last)
+{
+    lua_State *L = h->lua.L;
+    if (L == NULL || h->linked_ref == LUA_NOREF) {
+        return;
+    }
+    int top = lua_gettop(L);
+    heap_lift(&h->lua.heap);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, h->linked_ref);
+    lua_getfield(L, -1, "watch");
+    if (lua_isfunction(L, -1)) {
+        lua_pushboolean(L, is_last);
+        (void)lua_pcall(L, 1, 0, 0); /* a stop may interrupt it */
+    }
+    lua_settop(L, top);
     heap_lower(&h->lua.heap);
 }
 

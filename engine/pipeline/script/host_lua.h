@@ -28,6 +28,10 @@ int host_renew(struct host *h, struct error *e);
  * splitter) or "forget_lists" (what failed calls of emit left). */
 void host_lua_forget(struct host *h, const char *function, uint32_t index);
 
+/** Warn of captured variables that have changed (compile/watch.lua). Call it between batches.
+ *  @param is_last  compare them now, however large they are */
+void host_lua_check_captured(struct host *h, bool is_last);
+
 /** Free cached strings and slots, and collect garbage. */
 void host_relieve_caches(struct host *h);
 

@@ -161,6 +161,19 @@ function M.each_function(f, visit, read)
    end
 end
 
+--- The globals that a function, or one written inside it, reads or assigns to.
+---@param f tidemill.Code
+---@return table<string, true>
+function M.globals(f)
+   local names = {}
+   M.each_function(f, function(list)
+      for _, ins in ipairs(list) do
+         if ins.op == "GGET" or ins.op == "GSET" then names[ins.constant] = true end
+      end
+   end)
+   return names
+end
+
 --- Whether a function itself has a text among its constants. Nothing is decoded for that.
 ---@param f function
 ---@param text string

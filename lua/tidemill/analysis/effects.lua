@@ -7,7 +7,8 @@ local M = {}
 
 ---@class tidemill.OuterChange of a captured or global variable, or of a table in one
 ---@field how "assigns to"|"writes into"
----@field name string of the variable
+---@field id string of the variable
+---@field name string
 ---@field is_global boolean?
 ---@field path string
 ---@field line integer
@@ -16,8 +17,9 @@ local M = {}
 ---@field outer tidemill.OuterChange[] the first likely change of each variable, in the calls' order
 ---@field may_be_outer boolean? it may change a variable, even if that is not likely
 ---@field doubted table<table, tidemill.OuterChange> tables of variables that it only may change
+---@field written table<table, true> those that it is likely to change
 ---@field changes table<integer, true> the arguments, from 1, whose tables it may change
----@field keeps table<integer, true> those that it may put into a variable, whole or in part
+---@field keeps table<integer, tidemill.Site[]> by argument, where it puts that into a variable
 ---@field changes_tables boolean? it may change a table that it has not made
 ---@field reads_clock boolean?
 ---@field reads_side_table boolean?
@@ -34,26 +36,19 @@ function M.describe(site, variable)
    local named = site --[[@as tidemill.Site?]]
    while named and not named.frame.loads[variable] do named = named.frame.caller end
    local ins = (named or site).ins
-   return { how = site.change.how, name = variable.name, is_global = variable.is_global,
-      path = ins.path, line = ins.line }
+   return { how = site.change.how, id = variable.id, name = variable.name,
+      is_global = variable.is_global, path = ins.path, line = ins.line }
 end
 
---- Note the arguments that are among some objects, or inside them.
----@param keeps table<integer, true>
----@param objects tidemill.Set
----@param seen table<tidemill.Object, true>
-local function note_kept(keeps, objects, seen)
-   for _, object in ipairs(objects) do
-      if object.argument then keeps[object.argument] = true end
-      if not seen[object] and not object.variable then
-         seen[object] = true
-         for _, set in pairs(object.stored) do note_kept(keeps, set, seen) end
-         note_kept(keeps, object.keys, seen)
-         for _, set in ipairs(object.callee and object.callee.upvalues or {}) do
-            note_kept(keeps, set, seen)
-         end
-      end
-   end
+--- Note a change that stores an argument itself, and nothing else.
+---@param keeps table<integer, tidemill.Site[]>
+---@param site tidemill.Site
+local function note_kept(keeps, site)
+   local values = site.change.values
+   local n = #values == 1 and values[1].depth == 0 and values[1].argument
+   if not n then return end
+   keeps[n] = keeps[n] or {}
+   table.insert(keeps[n], site)
 end
 
 --- Whether a change may hit a table that the call has not made.
@@ -83,13 +78,14 @@ local function note_change(effects, site, seen)
    local change = site.change --[[@as tidemill.Change]]
    effects.may_be_outer = effects.may_be_outer or change.may_be_outer or change.is_lost
    effects.changes_tables = effects.changes_tables or may_hit_old(site)
-   if change.may_be_outer then note_kept(effects.keeps, change.values, {}) end
+   if change.likely[1] then note_kept(effects.keeps, site) end
    for _, target in ipairs(change.targets) do
       if target.argument then effects.changes[target.argument] = true end
       if target.variable and not change.likely[1] then note_doubted(effects, site, target) end
    end
    for _, target in ipairs(change.likely) do
       local variable = target.variable --[[@as tidemill.Variable]]
+      for _, value in ipairs(target.values) do effects.written[value] = true end
       if not seen[variable] then
          effects.outer[#effects.outer + 1], seen[variable] = M.describe(site, variable), true
       end
@@ -112,7 +108,7 @@ end
 ---@param f function
 ---@return tidemill.CallEffects
 function M.of(f)
-   local effects = { outer = {}, doubted = {}, changes = {}, keeps = {}, frames = {},
+   local effects = { outer = {}, doubted = {}, written = {}, changes = {}, keeps = {}, frames = {},
       is_complete = true }
    local seen = {}
    if library.is_of_script(f) then effects.frames, effects.is_complete = frames.of(f) end

@@ -306,7 +306,7 @@ function Run:call(site, objects, arguments, results)
          local handler = heap.metamethod(value, "__call")
          if library.is_of_script(handler) then
             self:follow(site, self:callee_of(handler), { { object }, unpack(arguments) }, results)
-         elseif library.is_coroutine(value) then
+         elseif library.is_resumable(value) then
             self:apply(site, library.RESUMES, { { object }, unpack(arguments) }, results)
          elseif not library.is_of_script(value) then
             self:apply(site, library.effect_of(value), arguments, results)

@@ -81,7 +81,7 @@ end
 function M.note(object, value)
    local is_table = type(value) == "table" and not rawequal(value, null)
    if is_table or type(value) == "function" then insert(object.values, value) end
-   if (is_table or value == nil or library.is_coroutine(value)) and not object.may_be_table then
+   if (is_table or value == nil or library.is_resumable(value)) and not object.may_be_table then
       object.may_be_table, M.growth = true, M.growth + 1
    end
    object.is_side_table = object.is_side_table or library.is_side_table(value)

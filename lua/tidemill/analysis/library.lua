@@ -1,6 +1,7 @@
 --- What the functions of the library do with their arguments. A function that is not listed may
 --- call the functions that it gets, and no optimization assumes more of it.
 local ffi = require("tidemill.abi").ffi
+local jutil = require "jit.util"
 
 local M = {}
 
@@ -31,7 +32,7 @@ local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator" }
 M.UNKNOWN = { calls_back = true, is_unknown = true }
 local HIDES = { calls_back = true, is_unknown = true, hides = true }
 
---- The effect of resuming the coroutine that is the first argument.
+--- The effect of resuming the coroutine or iterator that is the first argument.
 M.RESUMES = { changes = 1, key = "*", appends = true, is_unknown = true, hides = true }
 
 --- By the names that a script uses. "math.*" stands for the other functions of that table.
@@ -96,13 +97,18 @@ function M.is_of_script(value)
    return info.what ~= "C" and not info.source:find("^=tidemill%f[.%z]")
 end
 
---- Whether a value is a coroutine, or a result of coroutine.wrap.
+local STEPPERS = {}
+for _, f in ipairs { coroutine.wrap(print), string.gmatch("", "") } do
+   STEPPERS[jutil.funcinfo(f).ffid] = true
+end
+
+--- Whether a value goes on where it has stopped: a coroutine, or a result of coroutine.wrap or of
+--- gmatch.
 ---@param value any
 ---@return boolean
-function M.is_coroutine(value)
+function M.is_resumable(value)
    if type(value) ~= "function" then return type(value) == "thread" end
-   return type(select(2, debug.getupvalue(value, 1)) or nil) == "thread"
-      and debug.getinfo(value, "S").what == "C"
+   return STEPPERS[jutil.funcinfo(value).ffid] == true
 end
 
 --- Whether a value is a mill.table.

@@ -24,12 +24,25 @@ local UNFOLLOWED = set_of "__newindex __add __sub __mul __div __mod __pow __unm 
 ---@class tidemill.Summary
 ---@field f function? nil: nothing is known of it
 ---@field found tidemill.CallEffects?
+---@field reached table<any, true>?
+---@field reaches_all boolean?
 local Summary = {}
 Summary.__index = Summary
 
 ---@param f any
 ---@return tidemill.Summary
 function M.of(f) return setmetatable({ f = type(f) == "function" and f or nil }, Summary) end
+
+--- Make a function like M.of that keeps one summary for each function. Summaries are large, and
+--- rest on the present values of variables, so drop it before the script runs on.
+---@return fun(f: any): tidemill.Summary
+function M.new_cache()
+   local known = {}
+   return function(f)
+      known[f or false] = known[f or false] or M.of(f)
+      return known[f or false]
+   end
+end
 
 --- Whether a node's job takes the optimizations that rest on the analysis: its option `optimize`.
 ---@param node table
@@ -136,7 +149,10 @@ end
 
 --- The tables and functions that it can reach. If they are too many, only the nearest.
 ---@return table<any, true>
-function Summary:reach() return self.f and (reach(self.f)) or {} end
+function Summary:reach()
+   if self.f and not self.reached then self.reached, self.reaches_all = reach(self.f) end
+   return self.reached or {}
+end
 
 --- Whether a function, or one written inside it, names something that prints.
 ---@param f function
@@ -157,9 +173,8 @@ end
 ---@return table<any, true>? reached all that it can reach; nil if it is not tame
 ---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
 function Summary:tame()
-   if not self.f then return nil end
-   local prints, reached, is_complete = false, reach(self.f)
-   if not is_complete then return nil end
+   local prints, reached = false, self:reach()
+   if not self.reaches_all then return nil end
    for value in pairs(reached) do
       if has_metamethod(value) then return nil end
       if library.is_of_script(value) then
@@ -190,12 +205,7 @@ end
 ---@return boolean
 function Summary:is_closed()
    local info = self.f and debug.getinfo(self.f, "Su")
-   local is_closed = info ~= nil and info.what ~= "C" and info.nups == 0
-   if not is_closed then return false end
-   bytecode.each_function(self.f, function(list)
-      for _, ins in ipairs(list) do is_closed = is_closed and not ins.op:find("^G[GS]ET") end
-   end)
-   return is_closed
+   return info ~= nil and info.what ~= "C" and info.nups == 0 and not next(bytecode.globals(self.f))
 end
 
 --- How many elements the list has that it returns first, as lengths.lua counts them.

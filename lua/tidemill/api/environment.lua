@@ -174,10 +174,17 @@ local function require_outside(spec, name, why)
       .. 'mill.job, above this line, or --allow require'):format(name), 3)
 end
 
+local modules_by_require = setmetatable({}, { __mode = "kv" })
+
+--- If a value is a script's `require`, the modules that it has loaded, by name.
+---@param value any
+---@return table<string, any>?
+function M.modules_of(value) return modules_by_require[value] end
+
 --- require. It finds the editions, modules beside the script, those of rocks.lua, and with
 --- allow = {"require"} all others.
-local function make_require(spec, env, mill)
-   local loaded, is_in_rock, edition = {}, false, editions.current()
+local function make_require(spec, env, mill, loaded)
+   local is_in_rock, edition = false, editions.current()
    return function(name)
       if type(name) ~= "string" then error("require: the name must be a string", 2) end
       if editions.NUMBERS[name] then
@@ -256,7 +263,9 @@ function M.make(spec, mill)
       return 0
    end
    env.print = make_print(spec)
-   env.require = make_require(spec, env, mill)
+   local loaded = {}
+   env.require = make_require(spec, env, mill, loaded)
+   modules_by_require[env.require] = loaded
    return env
 end
 

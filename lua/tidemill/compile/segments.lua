@@ -3,6 +3,7 @@
 ---
 --- `host` has pointers to the worker's structs, and functions of C (script/host_lua.c).
 local abi = require "tidemill.abi"
+local summary = require "tidemill.analysis.summary"
 local values = require "tidemill.values.values"
 local codegen = require "tidemill.compile.codegen"
 local inner_loops = require "tidemill.compile.inner_loops"
@@ -228,7 +229,7 @@ local function new_linker(plan, host)
    plan.story = host.story and require "tidemill.compile.story"
    local self = setmetatable({
       plan = plan, host = host, splitters = {}, tables = {}, tees = {}, saved = {}, made = {},
-      objects = {}, variants = {},
+      objects = {}, variants = {}, summary_of = summary.new_cache(),
       control = ffi.cast("struct mill_control *", host.control),
       counters = ffi.cast("struct mill_counter *", host.counters),
       heads = ffi.cast("struct mill_counter *", host.heads),
@@ -301,6 +302,7 @@ local function needs_loop(plan, segment) return plan.story or not segment.native
 ---@return table linked what C calls (script/host_lua.c):
 ---   plan
 ---   segments      functions by segment; false where C runs the segment itself
+---   watch         function(is_last) of watch.lua; or nil
 ---   seals         by stage, functions that write the Lua values of a table as bytes; or false
 ---   calls         by stage, functions that call the script's function for a whole batch; or false
 ---   checked       function(segment): makes its checked function
@@ -319,7 +321,8 @@ function M.link(plan, host)
    for i, segment in ipairs(plan.segments) do
       linked.segments[i] = needs_loop(plan, segment) and linker:compile(segment, false)
    end
-   watch.wrap(plan, linked.segments)
+   linked.watch = watch.make(plan, linker.summary_of)
+   linker.summary_of = summary.of
    for i, stage in ipairs(plan.stages) do
       local make_call = stages.of(stage.node).make_call
       linked.seals[i] = stage.node.combine == "lua" and not stage.node.ranked

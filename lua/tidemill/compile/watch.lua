@@ -1,67 +1,228 @@
---- Watches, in a worker, the captured tables of which the analysis cannot tell whether a function
---- changes them (captured.lua). One that has changed gets its warning while the job runs.
+--- Watches, in a worker, the variables of which the analysis cannot tell whether a function changes
+--- them (captured.lua). One that has changed gets its warning while the job runs.
+local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
 local doubts = require "tidemill.api.doubts"
+local environment = require "tidemill.api.environment"
+local fingerprint = require "tidemill.compile.fingerprint"
+local graph = require "tidemill.compile.graph"
+local library = require "tidemill.analysis.library"
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
-local MEMBERS_PER_RUN = 64 -- that are compared for each run of a loop, on average
+jit.off(true, true) -- its traces would compete with those of the job's loops
 
----@param t table
----@return table copy of its members
----@return integer count
-local function members_of(t)
-   local copy, count = {}, 0
-   for key, value in next, t do copy[key], count = value, count + 1 end
-   return copy, count
+local MEMBERS_PER_BATCH = 4096 -- that are compared, on average
+local PLACE_COST = 8 -- members, which take as long as reading a place
+local PLACES_MAX = 10000 -- only the nearest are watched
+local COPIES_MAX = 1e5 -- members; the further ones are only counted
+
+local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
+
+--- A table, a variable or a coroutine, with what it held at the start.
+---@class tidemill.Place
+---@field read fun(): table gives what it holds now
+---@field text string|false the warning; false if it is known to change
+---@field label string of the operator that reaches it
+---@field copy table
+---@field count integer
+---@field metatable table?
+
+---@class tidemill.Watch
+---@field places tidemill.Place[]
+---@field seen table<any, true> the values, and the ids of variables, that need no further place
+---@field reported table<any, true> the tables, and the ids of variables, that are known to change
+---@field copies number of members, in all places
+local Watch = {}
+Watch.__index = Watch
+
+--- What tells how far a coroutine or an iterator has come.
+---@param value thread|function
+---@return table
+local function progress_of(value)
+   if type(value) == "function" then -- its last upvalue is a coroutine, or a position
+      return { (select(2, debug.getupvalue(value, debug.getinfo(value, "u").nups))) }
+   end
+   local list, level = { coroutine.status(value) }, 0 ---@type any[], integer
+   while debug.getinfo(value, level, "l") do
+      list[#list + 1] = debug.getinfo(value, level, "l").currentline
+      for i = 1, math.huge do
+         local name, held = debug.getlocal(value, level, i)
+         if not name then break end
+         list[#list + 1] = name ~= "(*temporary)" and held or false
+      end
+      level = level + 1
+   end
+   return list
 end
 
+---@param read fun(): table
+---@param label string
+---@param text string|false
+function Watch:add_place(read, label, text)
+   if #self.places == PLACES_MAX then return end
+   local held, copy, count = read(), {}, 0
+   for key, value in next, held do
+      count = count + 1
+      -- A large table leaves room for the others.
+      if count <= (COPIES_MAX - self.copies) / 2 then copy[key] = value end
+   end
+   self.copies = self.copies + math.min(count, (COPIES_MAX - self.copies) / 2)
+   table.insert(self.places, { read = read, label = label, text = text, copy = copy, count = count,
+      metatable = debug.getmetatable(held) })
+end
+
+---@param id string as in tidemill.Variable
+---@param name string
+---@param label string
+---@param read fun(): table gives a list of its value
+function Watch:add_variable(id, name, label, read)
+   if self.seen[id] then return end
+   self.seen[id] = true
+   local text = label .. " " .. captured.text_of { how = "has seen a change of", name = name }
+   self:add_place(read, label, not self.reported[id] and text)
+end
+
+---@param globals table
+---@param name string
+---@param label string
+function Watch:add_global(globals, name, label)
+   if self.reported._G then self.reported[name] = true end -- it may be assigned through _G
+   self:add_variable(name, name, label, function() return { rawget(globals, name) } end)
+end
+
+--- Add the variables that a function of the script names.
+---@param f function
+---@param label string
+function Watch:add_function(f, label)
+   for i = 1, debug.getinfo(f, "u").nups do
+      self:add_variable(tostring(debug.upvalueid(f, i)), debug.getupvalue(f, i), label, function()
+         return { (select(2, debug.getupvalue(f, i))) }
+      end)
+   end
+   local globals = getfenv(f)
+   for name in pairs(bytecode.globals(f)) do
+      self:add_global(globals, name, label)
+      for other in next, REACH_GLOBALS[name] and globals or {} do
+         if type(other) == "string" then self:add_global(globals, other, label) end
+      end
+   end
+end
+
+--- Whether only the script changes a table. The engine's objects have caches, and the collector
+--- empties a weak table.
 ---@param t table
----@param before table its members
----@param count integer of those
 ---@return boolean
-local function differs(t, before, count)
-   for key, value in next, t do
-      local old = before[key]
-      local is_nan = type(old) == "number" and old ~= old
-      if not (rawequal(old, value) or is_nan) then return true end
-      count = count - 1
-   end
-   return count ~= 0
+local function is_plain(t)
+   return not (fingerprint.is_ours(t) or rawget(debug.getmetatable(t) or {}, "__mode"))
 end
 
---- Make the function that follows each run of a loop, and passes its results on.
----@param warnings table<table, string> by the tables to watch
----@return function
-local function make_check(warnings)
-   local watched, size, credit = {}, 0, 0
-   for t, text in pairs(warnings) do
-      local members, count = members_of(t)
-      watched[t], size = { members = members, count = count, text = text }, size + count + 1
+---@param value any
+---@param label string
+---@param text string|false
+function Watch:add_value(value, label, text)
+   local kind = type(value)
+   if kind ~= "table" and kind ~= "function" and kind ~= "thread" or self.seen[value] then
+      return
    end
-   return function(...)
-      credit = credit + MEMBERS_PER_RUN
-      if credit <= 0 then return ... end
-      credit = math.min(credit - size, 0)
-      for t, one in pairs(watched) do
-         if differs(t, one.members, one.count) then
-            doubts.say(one.text, one.text)
-            watched[t] = nil
+   self.seen[value] = true
+   if kind == "table" and is_plain(value) then
+      self:add_place(function() return value end, label, not self.reported[value] and text)
+   elseif library.is_resumable(value) then
+      self:add_place(function() return progress_of(value) end, label, text)
+   elseif library.is_of_script(value) then
+      self:add_function(value, label)
+   end
+   for name, module in pairs(environment.modules_of(value) or {}) do
+      self:add_variable("module " .. name, name, label, function() return { module } end)
+   end
+end
+
+--- Add what an operator's function may change unnoticed. One that changes an argument may get a
+--- captured table from any function before it.
+---@param operator table
+---@param known tidemill.Summary
+function Watch:add_doubts(operator, known)
+   local effects = known:effects()
+   for t, change in pairs(effects.doubted) do
+      self:add_value(t, operator.label,
+         not self.reported[change.id] and captured.warning_of(change, operator, known.f))
+   end
+   if not known:tame() then self:add_value(known.f, operator.label, false) end
+   for _, node in ipairs(next(effects.changes) and graph.up_to(operator.node) or {}) do
+      for _, f in ipairs(captured.functions_of(node)) do
+         self:add_value(f, node == operator.node and operator.label or graph.label(node), false)
+      end
+   end
+end
+
+--- Note the changes that the analysis has found: those are reported, or allowed as a cache.
+---@param known tidemill.Summary
+function Watch:note_reported(known)
+   for _, change in ipairs(known:effects().outer) do
+      self.reported[change.id] = true
+      if change.is_global and change.how == "assigns to" then
+         self.reported[getfenv(known.f)] = true
+      end
+   end
+   for t in pairs(known:effects().written) do self.reported[t] = true end
+end
+
+---@param plan table
+---@param summary_of fun(f: any): tidemill.Summary
+---@return tidemill.Place[] places with those that lead to others, and have no warning
+local function find_places(plan, summary_of)
+   local self = setmetatable({ places = {}, seen = {}, reported = {}, copies = 0 }, Watch)
+   local uses = {}
+   for _, operator in ipairs(plan.operators) do
+      for _, f in ipairs(captured.functions_of(operator.node)) do
+         uses[#uses + 1] = library.is_of_script(f) and { operator, summary_of(f) } or nil
+      end
+   end
+   for _, use in ipairs(uses) do self:note_reported(use[2]) end
+   for _, use in ipairs(uses) do self:add_doubts(use[1], use[2]) end
+   for _, place in ipairs(self.places) do -- the list grows
+      self:add_value(place.metatable, place.label, place.text)
+      for key, value in next, place.copy do
+         self:add_value(key, place.label, place.text)
+         self:add_value(value, place.label, place.text)
+      end
+   end
+   return self.places
+end
+
+---@param place tidemill.Place
+---@return boolean
+local function has_changed(place)
+   local held, count = place.read(), 0
+   for key, old in next, place.copy do
+      local is_nan = type(old) == "number" and old ~= old
+      if not (rawequal(old, rawget(held, key)) or is_nan) then return true end
+   end
+   for _ in next, held do count = count + 1 end
+   return count ~= place.count or not rawequal(debug.getmetatable(held), place.metatable)
+end
+
+--- Make the function that C calls between two batches, and after the last one.
+---@param plan table
+---@param summary_of (fun(f: any): tidemill.Summary)? of summary.new_cache
+---@return (fun(is_last: boolean?))? check nil if there is nothing to watch
+function M.make(plan, summary_of)
+   local watched, size, credit = {}, 0, 0
+   for _, place in ipairs(find_places(plan, summary_of or summary.of)) do
+      if place.text then watched[place], size = true, size + place.count + PLACE_COST end
+   end
+   return next(watched) and function(is_last)
+      credit = credit + MEMBERS_PER_BATCH
+      if credit < size and not is_last then return end
+      credit = 0
+      for place in pairs(watched) do
+         if has_changed(place) then
+            doubts.say(place.text, place.text)
+            watched[place] = nil
          end
       end
-      return ...
-   end
-end
-
---- Have the loops of a plan look at such tables after they have run. Most plans have none.
----@param plan table
----@param loops (function|false)[] are replaced
-function M.wrap(plan, loops)
-   local warnings = captured.doubted(plan)
-   if not next(warnings) then return end
-   local check = make_check(warnings)
-   for i, loop in ipairs(loops) do
-      loops[i] = loop and function(...) return check(loop(...)) end
    end
 end
 

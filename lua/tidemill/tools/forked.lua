@@ -1,6 +1,6 @@
 --- What is different when a fork loads a script (engine/change/fork/forked_script.h).
 local engine = require "tidemill.engine"
-local captured = require "tidemill.compile.captured"
+local captured = require "tidemill.tools.lint.captured"
 
 local M = {}
 

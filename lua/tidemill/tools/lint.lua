@@ -17,7 +17,7 @@ local views = require "tidemill.tools.lint.views"
 local M = {}
 
 local RULES = {
-   functions.globals, functions.of_mill, functions.captured, functions.patterns, functions.orders,
+   functions.globals, functions.of_mill, captured.changes, functions.patterns, functions.orders,
    operators.fields, operators.unnamed, operators.reductions, operators.arrivals,
    operators.plain_tokens, operators.dead_ends, changes.doubts,
    views.kept, views.in_states, literals.long_numbers, luacheck.findings,
@@ -32,7 +32,7 @@ local REFUSED = {
 
 -- Each start and reload warns of these rules' findings anyway.
 local WARNED = {
-   [functions.captured] = true, [literals.long_numbers] = true, [changes.doubts] = true,
+   [captured.changes] = true, [literals.long_numbers] = true, [changes.doubts] = true,
    [functions.of_mill] = true,
 }
 

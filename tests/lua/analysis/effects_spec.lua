@@ -133,13 +133,14 @@ end)
 
 it("a change is placed where the variable is named", function()
    local line = select(2, HEAD:gsub("\n", "")) + 2
-   assert.same({ { how = "writes into", name = "t", path = "job.lua", line = line } },
-      effects_of("local a = 1\nput(t, a)").outer)
+   local found = effects_of("local a = 1\nput(t, a)").outer
+   assert.same({ { how = "writes into", id = found[1].id, name = "t", path = "job.lua",
+      line = line } }, found)
 end)
 
 it("the arguments are found that it changes or keeps", function()
-   local found = effects_of "put(other.list, 1) t.last = { e.id }"
-   assert.same({ { [2] = true }, { true } }, { found.changes, found.keeps })
+   local found = effects_of "put(other.list, 1) t.id = other.id put(t, e)"
+   assert.same({ { [2] = true }, 1 }, { found.changes, #found.keeps[1], found.keeps[2] })
    found = effects_of "local a = { e, other } put(a, 1) return a"
    assert.same({ {}, {} }, { found.changes, found.keeps })
    assert.is_falsy(effects_of("local a = { e } a.n = 1 table.insert(a, 1)").changes_tables)

@@ -123,6 +123,17 @@ describe("a plan", function()
             merge = init}:print()]])
    end)
 
+   it("has one for the rarer functions of operators and outputs", function()
+      for _, step in ipairs {
+         "combine_by_key(f, print, print):print()", "to_files('out', { partition_by = f })",
+         "map_with_state(print, { version = 2, migrate = f }):print()",
+         "tumbling('1d', { zone = f }):count():print()",
+      } do
+         assert.equal(1, #check("local n = 0 local function f() n = n + 1 end "
+            .. "values:event_time('t'):key_by('k'):" .. step), step)
+      end
+   end)
+
    it("has one for what a helper changes, at the line that names the variable", function()
       assert.same({
          'map at job.lua:4 writes into the captured variable "t" (line 4)' .. REST,

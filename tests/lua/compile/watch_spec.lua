@@ -1,20 +1,22 @@
 -- Goal: a captured table that a function only may change gets its warning once it has changed, and
--- no earlier. Method: a plan of one function, which is also its only loop.
+-- no earlier. Method: a plan of one function, with a check after each call.
 local half = require "half"
 local doubts = require "tidemill.api.doubts"
 local watch = require "tidemill.compile.watch"
 
-local WRITES = "return function(own, k, v) local s = own or { t = T } s.t[k] = v return 1, 2 end"
+local WRITES = "return function(own, k, v) local s = own or { t = T } s.t[k] = v end"
 
 --- Returns the warnings after the calls, each of which is a list of arguments.
 local function warnings(members, calls)
    local f = half.as_script(("local T = %s %s"):format(members, WRITES))
-   local say, said, loops = doubts.say, {}, { f, false }
-   watch.wrap({ operators = { { label = "map", node = { fn = f } } } }, loops)
+   local say, said = doubts.say, {}
+   local check = watch.make({ operators = { { label = "map", node = { fn = f } } } })
    function doubts.say(_, text) said[#said + 1] = text end
-   for _, call in ipairs(calls) do assert.same({ 1, 2 }, { loops[1](unpack(call, 1, 3)) }) end
+   for _, call in ipairs(calls) do
+      f(unpack(call, 1, 3))
+      check(call.is_last)
+   end
    doubts.say = say
-   assert.is_false(loops[2])
    return said
 end
 
@@ -30,10 +32,11 @@ it("a write to another table, or of the same value, is not", function()
    assert.same({}, warnings("{ a = 1, b = 0 / 0 }", { { { t = {} }, "a", 2 }, { nil, "a", 1 } }))
 end)
 
-it("a large table is compared only now and then", function()
-   local large, calls = "{} for i = 1, 6400 do T[i] = i end", { { nil, 1, 1 } }
+it("a large table is compared only now and then, and at the end", function()
+   local large, calls = "{} for i = 1, 409600 do T[i] = i end", { { nil, 1, 1 } }
    for i = 2, 50 do calls[i] = { nil, 1, 0 } end
    assert.same({}, warnings(large, calls))
+   assert.equal(1, #warnings(large, { { nil, 0, 0, is_last = true } }))
    for i = 51, 110 do calls[i] = { nil, 1, 0 } end
    assert.equal(1, #warnings(large, calls))
 end)

@@ -30,20 +30,14 @@ local PROTOCOL = {
    properties = { timing_out = true, woke_at = true, woke_for = true, time = true },
 }
 
---- What a node's function allows: {captured=, is_quiet=, is_frank=}, as state.make takes them.
-local function shortcuts(node)
-   local known = summary.to_optimize(node)
-   local captured, is_quiet = known:tame()
-   if not captured then return { captured = false } end
-   return { captured = captured, is_quiet = is_quiet, is_frank = known:commits(PROTOCOL) }
-end
-
 --- One state object for all calls in a worker: {begin=, save=, forget=}.
 local function make_state(linker, node)
-   local made, can = {}, shortcuts(node)
-   made.begin, made.save, made.forget = state.make(linker.runtime, linker, can.captured, {
-      is_frank = can.is_frank, is_quiet = can.is_quiet, has_timers = node.has_timers,
-      migration = migration.of(linker, node), outer = summary.of(node.fn):reach(),
+   local made, known = {}, linker.summary_of(node.fn)
+   local captured, is_quiet
+   if summary.may_optimize(node) then captured, is_quiet = known:tame() end
+   made.begin, made.save, made.forget = state.make(linker.runtime, linker, captured or false, {
+      is_frank = captured and known:commits(PROTOCOL), is_quiet = is_quiet,
+      has_timers = node.has_timers, migration = migration.of(linker, node), outer = known:reach(),
    })
    return made
 end
@@ -257,7 +251,6 @@ end
 return {
    methods = methods,
    lineage = lineage,
-   shortcuts = shortcuts,
 
    describe = function(node)
       return {

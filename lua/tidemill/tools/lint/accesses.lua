@@ -78,6 +78,22 @@ local function mark_slot(ins, site)
    end
 end
 
+--- Turn a call of rawget or rawset into the instruction for `t[k]`, so that the same rules hold.
+---@param ins tidemill.Access
+---@param site tidemill.Site
+local function undo_raw(ins, site)
+   local callees = ins.op:find("^CALLM?$") and site.operands[1] or {}
+   local f = #callees == 1 and #callees[1].values == 1 and callees[1].values[1]
+   local t, key, value = unpack(ins.reads, 2, 4)
+   if f == rawget and key then
+      ins.op, ins.b, ins.c, ins.reads = "TGETV", t, key, { t, key }
+      ins.slot = slot_of(first_captured(site.results[1]))
+   elseif f == rawset and value then
+      ins.op, ins.a, ins.b, ins.c, ins.reads = "TSETV", value, t, key, { t, value, key }
+      ins.effect = {}
+   end
+end
+
 --- The instruction or parameter that may have loaded a register from a slot.
 ---@param list tidemill.Access[]
 ---@param ins tidemill.Access
@@ -116,6 +132,7 @@ function M.of(frame)
    for at, ins in ipairs(list) do
       ins.effect, ins.helpers = {}, {}
       mark_slot(ins, frame.sites[at])
+      undo_raw(ins, frame.sites[at])
       for _, helper in pairs(ins.op ~= "FNEW" and frame.sites[at].called or {}) do
          table.insert(ins.helpers, helper)
       end

@@ -146,10 +146,18 @@ end
 ---@param lists tidemill.Accesses
 ---@param write table
 ---@return boolean
-local function is_scratch(lists, write)
+local function is_read_later(lists, write)
    for frame, list in pairs(lists) do
-      if not frame.caller and find_old_read(lists, list, write, 1, {}) then return false end
+      if not frame.caller and find_old_read(lists, list, write, 1, {}) then return true end
    end
+   return false
+end
+
+---@param lists tidemill.Accesses
+---@param write table
+---@return boolean
+local function is_scratch(lists, write)
+   if is_read_later(lists, write) then return false end
    -- What no worker reads is meant for another Lua state, which will not see it.
    for _, list in pairs(lists) do
       for _, ins in ipairs(list) do
@@ -478,7 +486,7 @@ local function is_harmless(lists, frame, write)
 end
 
 --- Add the writes of a call that keep state: the first one for each variable.
----@param found tidemill.OuterChange[]
+---@param found tidemill.Access[]
 ---@param lists tidemill.Accesses
 ---@param frame tidemill.Frame
 local function add_states(found, lists, frame)
@@ -488,13 +496,14 @@ local function add_states(found, lists, frame)
    end
    for _, ins in ipairs(list) do
       if ins.write and not seen[ins.write.name] and not is_harmless(lists, frame, ins) then
-         found[#found + 1], seen[ins.write.name] = ins.write, true
+         found[#found + 1], seen[ins.write.name] = ins, true
       end
    end
 end
 
 ---@param functions function[] that the engine calls
----@return tidemill.OuterChange[] writes that keep state
+---@return tidemill.Access[] writes that keep state
+---@return tidemill.Accesses
 function M.find(functions)
    local frames, lists, found, has_write = {}, {}, {}, false
    for _, f in ipairs(functions) do
@@ -502,7 +511,7 @@ function M.find(functions)
       has_write = has_write or effects.outer[1] ~= nil
       for _, frame in ipairs(effects.frames) do frames[#frames + 1] = frame end
    end
-   if not has_write then return found end
+   if not has_write then return found, lists end
    for _, frame in ipairs(frames) do
       lists[frame] = accesses.of(frame)
       for _, ins in ipairs(lists[frame]) do
@@ -510,7 +519,31 @@ function M.find(functions)
       end
    end
    for _, frame in ipairs(frames) do add_states(found, lists, frame) end
-   return found
+   return found, lists
+end
+
+--- Whether a function keeps state in a global, and reads it in a later call.
+---@type tidemill.IsState
+local function is_state(f, global)
+   local writes, lists = M.find { f }
+   for _, ins in ipairs(writes) do
+      if ins.write.id == global and is_read_later(lists, ins) then return true end
+   end
+   return false
+end
+
+--- The first edition's warnings, which are also about caches and scratch variables.
+---@param plan table
+---@return string[]
+function M.warnings(plan) return captured.warnings(plan, is_state) end
+
+--- T103, for the same changes.
+---@param script table of tools/lint.lua
+---@param report function
+function M.changes(script, report)
+   captured.each(script.plan, is_state, function(change)
+      report("T103", change, captured.text_of(change))
+   end)
 end
 
 --- T103, where it is state.
@@ -524,7 +557,9 @@ function M.states(script, report)
          functions[#functions + 1] = f
       end
    end
-   for _, write in ipairs(M.find(functions)) do report("T103", write, captured.text_of(write)) end
+   for _, ins in ipairs((M.find(functions))) do
+      report("T103", ins.write, captured.text_of(ins.write))
+   end
 end
 
 return M

@@ -1,6 +1,5 @@
 --- The lint rules for the functions of a script.
 local bytecode = require "tidemill.analysis.bytecode"
-local captured = require "tidemill.compile.captured"
 local flow = require "tidemill.analysis.flow"
 local mistakes = require "tidemill.tools.mistakes"
 
@@ -45,11 +44,6 @@ end
 --- T101 too: a function that `mill` does not have.
 function M.of_mill(script, report)
    mistakes.find_unknown_functions(script.job, function(...) report("T101", ...) end)
-end
-
---- T103: state in a captured variable.
-function M.captured(script, report)
-   captured.each(script.plan, function(change) report("T103", change, captured.text_of(change)) end)
 end
 
 local MAKES = { FNEW = "function", TNEW = "table", TDUP = "table" }

@@ -3,6 +3,7 @@ local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.tools.lint.captured"
 local fields = require "tidemill.compile.fields"
 local flow = require "tidemill.analysis.flow"
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
@@ -14,19 +15,6 @@ local function gets_views(node)
 end
 
 local function is_store(ins) return ins.op:find("^TSET") ~= nil end
-
---- Find where a function puts its first parameter into a captured variable or a captured table.
-local function find_kept(f)
-   local list, found = bytecode.instructions(f), {}
-   for _, ins in ipairs(list) do
-      if bytecode.writes(ins, 0) then break end -- it is no longer the record
-      local into = is_store(ins) and ins.a == 0 and flow.writer(list, ins, ins.b)
-      if ins.op == "USETV" and ins.d == 0 or into and into.op == "UGET" then
-         found[#found + 1] = ins
-      end
-   end
-   return found
-end
 
 --- Whether a function may have made a copy of the record, or of what holds it.
 local function may_copy(f)
@@ -45,10 +33,10 @@ end
 --- T109: a record that is kept after its call.
 function M.kept(script, report)
    for _, node in ipairs(script.job.nodes) do
-      for _, place in ipairs(gets_views(node) and find_kept(node.fn) or {}) do
-         if not script.is_strict or outlives_call(node.fn, place) then
-            report("T109", place, "the record is kept, but it can be read only during this call; "
-               .. "keep mill.copy of it")
+      for _, site in ipairs(gets_views(node) and summary.of(node.fn):effects().keeps[1] or {}) do
+         if not script.is_strict or outlives_call(node.fn, site.ins) then
+            report("T109", site.ins, "the record is kept, but it can be read only during this "
+               .. "call; keep mill.copy of it")
          end
       end
    end
