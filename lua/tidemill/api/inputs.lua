@@ -1,4 +1,5 @@
 --- Checks of the streams that an operator reads.
+local collections = require "tidemill.values.collections"
 local options = require "tidemill.api.options"
 local step_names = require "tidemill.api.step_names"
 
@@ -97,21 +98,27 @@ function M.node_of(name, stream, other)
    return other.node
 end
 
+--- The nodes that a node reads.
+---@param node table
+---@return table[]
+function M.of(node) return node.inputs or { node.input } end
+
+--- A node and all that lead to it, each after its inputs.
+---@param node table
+---@param ends_way (fun(node: table): any)? the inputs of such a node are not followed
+---@return table[] list
+---@return table<table, true> set
+function M.up_to(node, ends_way)
+   return collections.reached({ node }, function(one)
+      return ends_way and ends_way(one) and {} or M.of(one)
+   end)
+end
+
 --- The nodes with a field, among a node and those that lead to it.
 ---@param node table
 ---@param field string
 ---@return table[] nodes
-function M.find(node, field)
-   local list, seen, found = { node }, { [node] = true }, {}
-   for _, one in ipairs(list) do
-      found[#found + 1] = one[field] and one or nil
-      for _, input in ipairs(one.inputs or { one.input }) do
-         list[#list + 1] = not seen[input] and input or nil
-         seen[input] = true
-      end
-   end
-   return found
-end
+function M.find(node, field) return collections.having(M.up_to(node), field) end
 
 --- The event times of several nodes, each once; nil if a node has none.
 function M.unite_events(nodes)

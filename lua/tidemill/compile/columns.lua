@@ -2,7 +2,7 @@
 --- (lineage.lua) shows the rows.
 local editions = require "tidemill.api.editions"
 local formats = require "tidemill.api.formats"
-local graph = require "tidemill.compile.graph"
+local inputs = require "tidemill.api.inputs"
 local keys = require "tidemill.compile.columns.keys"
 local times = require "tidemill.compile.columns.times"
 
@@ -21,22 +21,11 @@ local M = {}
 ---@field check_keys fun(names: string[], fieldless: string[])? in the first key columns, a key must
 --- not replace a field; for the others, the value has no field
 
---- Whether a function of whole batches comes before a node. The lineage cannot see its rows.
----@param node table
----@return boolean
-local function is_opaque(node)
-   for _, one in ipairs(graph.up_to(node.input)) do
-      if one.gets_batches then return true end
-   end
-   return false
-end
-
 --- Tell lint of an output that takes a null and a missing field differently.
 ---@param node table
 local function note_empty_fields(node)
-   for _, one in ipairs(graph.up_to(node)) do
-      local given = one.source and one.options
-      if given and formats.has_empty_fields(given) and given.null == nil then
+   for _, source in ipairs(inputs.find(node, "source")) do
+      if formats.has_empty_fields(source.options) and source.options.null == nil then
          editions.follows("empty_updates", node)
       end
    end
@@ -51,7 +40,9 @@ function M.check(plan)
       if node.columns then
          traced = traced or require("tidemill.compile.lineage").new(plan)
          if node.columns.key then
-            keys.check(node, is_opaque(node) and {} or traced:trace(node.input).rows, traced)
+            -- The lineage cannot see the rows of a function of whole batches.
+            local is_opaque = inputs.find(node.input, "gets_batches")[1]
+            keys.check(node, is_opaque and {} or traced:trace(node.input).rows, traced)
          end
          if node.columns.keeps_missing then note_empty_fields(node) end
          times.check(plan, node, traced)

@@ -19,13 +19,7 @@ local BRANCH_MAX = 255 -- graph_segment.branch; further branches share it
 local function path_to(plan, segment)
    local path = { segment }
    while path[1].input.kind == "tee" do
-      for _, other in ipairs(plan.segments) do
-         local ending = other.terminal
-         if ending.kind == "tee" and ending.to == path[1].input.from then
-            table.insert(path, 1, other)
-            break
-         end
-      end
+      table.insert(path, 1, plan.tee_writers[path[1].input.from])
    end
    local first = path[1].input
    return first.kind == "groups" and first.node.changes and path or nil

@@ -4,16 +4,9 @@ local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
-local function parent_of(plan, segment)
-   for _, other in ipairs(segment.input.kind == "tee" and plan.segments or {}) do
-      local ending = other.terminal
-      if ending.kind == "tee" and ending.to == segment.input.from then return other end
-   end
-end
-
 --- @return boolean whether lists come before a segment, table the input of the first segment
 local function look_back(plan, segment)
-   local parent = parent_of(plan, segment)
+   local parent = segment.input.kind == "tee" and plan.tee_writers[segment.input.from]
    if not parent then return false, segment.input end
    local has_lists, first = look_back(plan, parent)
    return has_lists or parent.depth > 0, first

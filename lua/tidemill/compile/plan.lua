@@ -13,6 +13,7 @@
 --- Every worker runs the script and makes the same plan. C gets a description of it
 --- (description.lua).
 local cluster_check = require "tidemill.compile.cluster_check"
+local collections = require "tidemill.values.collections"
 local columns = require "tidemill.compile.columns"
 local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
@@ -123,7 +124,7 @@ end
 
 function Planner:end_in_tee(segment, node, readers)
    local tee, views_of = self.plan.tee_count + 1, source_of_views(segment)
-   self.plan.tee_count = tee
+   self.plan.tee_count, self.plan.tee_writers[tee] = tee, segment
    segment.terminal = { kind = "tee", to = tee, node = node, views_of = views_of }
    self:segments_from({
       kind = "tee", from = tee, keyed = node.keyed or false, windowed = node.windowed,
@@ -196,11 +197,7 @@ function Planner:stage_segments(node)
 end
 
 local function check_job(job)
-   local outputs = 0
-   for _, node in ipairs(job.nodes) do
-      if node.output then outputs = outputs + 1 end
-   end
-   if outputs == 0 then
+   if not collections.having(job.nodes, "output")[1] then
       error(("job %q has no output; end a stream with print(), to_files(...) or another output")
          :format(job.name), 0)
    end
@@ -258,7 +255,7 @@ local function number_nodes(job, needed)
       cluster = rawget(job, "cluster"),
       operators = {}, sources = {}, events = {}, stages = {}, outputs = {}, unused = {},
       source_of = {}, event_of = {}, stage_of = {}, output_of = {},
-      segments = {}, splitters = {}, tee_count = 0,
+      segments = {}, splitters = {}, tee_count = 0, tee_writers = {},
    }
    for _, node in ipairs(job.nodes) do add_operator(plan, node, needed[node]) end
    for i, node in ipairs(graph.order_stages(job, needed)) do

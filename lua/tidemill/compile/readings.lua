@@ -8,7 +8,7 @@
 ---     encoded_nulls      a key is an encoded record, which may be a copy with or without its nulls
 local editions = require "tidemill.api.editions"
 local formats = require "tidemill.api.formats"
-local graph = require "tidemill.compile.graph"
+local inputs = require "tidemill.api.inputs"
 local records = require "tidemill.values.records"
 local terms = require "tidemill.compile.terms"
 
@@ -108,7 +108,7 @@ end
 ---@return table[] items
 function M.of(traced, node)
    local found, sources, times, items = {}, {}, {}, {}
-   for _, one in ipairs(graph.up_to(node)) do
+   for _, one in ipairs((inputs.up_to(node))) do
       local t = traced:trace(one)
       if one.source and formats.has_empty_fields(one.options) then
          sources[one.options] = t.rows[1].value

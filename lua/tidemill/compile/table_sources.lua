@@ -5,6 +5,7 @@
 --- input with the rows. Any stage there that gives rows without windows counts as a table, and is
 --- passed to its function `when_awaited`, if it has one. A join has `needs_match` if an event
 --- without a match gives nothing.
+local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
 local inputs = require "tidemill.api.inputs"
@@ -22,21 +23,6 @@ local function tables_of(side)
    return found
 end
 
----@param awaits integer[][]
----@param from integer
----@param to integer
----@return boolean is_found whether `from` is `to`, or waits for it through any others
-local function leads_to(awaits, from, to)
-   local list, seen = { from }, { [from] = true }
-   for _, source in ipairs(list) do
-      for _, awaited in ipairs(awaits[source]) do
-         list[#list + 1] = not seen[awaited] and awaited or nil
-         seen[awaited] = true
-      end
-   end
-   return seen[to] == true
-end
-
 --- Sources that would wait for each other cannot: of two joins, the first one decides.
 ---@param awaits integer[][]
 ---@param events integer[]
@@ -46,7 +32,8 @@ local function add_waits(awaits, events, tables)
    local has_circle = false
    for _, source in ipairs(events) do
       for _, awaited in ipairs(tables) do
-         if not leads_to(awaits, awaited, source) then
+         local _, ahead = collections.reached({ awaited }, function(one) return awaits[one] end)
+         if not ahead[source] then
             table.insert(awaits[source], awaited)
          else
             has_circle = has_circle or awaited ~= source
@@ -124,16 +111,6 @@ local function find_stop(plan, output, empty)
    return join
 end
 
----@param list integer[]
----@param wanted integer
----@return boolean
-local function has(list, wanted)
-   for _, item in ipairs(list) do
-      if item == wanted then return true end
-   end
-   return false
-end
-
 --- Whether events wait for the first row of a table. It may stay empty, so they do only if that
 --- delays no result: a source that is not read also holds the time of all that it flows into.
 ---@param plan table
@@ -144,7 +121,7 @@ function M.needs_rows(plan, awaits, source)
    local join
    for _, output in ipairs(plan.cluster and {} or plan.outputs) do
       for _, events in ipairs(graph.sources_of(plan.source_of, output.node)) do
-         if has(awaits[events], source) then
+         if collections.set_of(awaits[events])[source] then
             join = find_stop(plan, output.node, source)
             if not join then return nil end
          end

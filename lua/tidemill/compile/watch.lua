@@ -6,6 +6,7 @@ local doubts = require "tidemill.api.doubts"
 local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
+local inputs = require "tidemill.api.inputs"
 local library = require "tidemill.analysis.library"
 local summary = require "tidemill.analysis.summary"
 
@@ -150,7 +151,7 @@ function Watch:add_doubts(operator, known)
          not self.reported[change.id] and captured.warning_of(change, operator, known.f))
    end
    if not known:tame() then self:add_value(known.f, operator.label, false) end
-   for _, node in ipairs(next(effects.changes) and graph.up_to(operator.node) or {}) do
+   for _, node in ipairs(next(effects.changes) and inputs.up_to(operator.node) or {}) do
       for _, f in ipairs(captured.functions_of(node)) do
          self:add_value(f, node == operator.node and operator.label or graph.label(node), false)
       end

@@ -1,5 +1,6 @@
 --- Refuses a pair's key that does not fit the option `key` of an output. What only the rows can
 --- show is left to the output (engine/pipeline/output/sql/row_batch.c).
+local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
 local shapes = require "tidemill.compile.columns.shapes"
 local terms = require "tidemill.compile.terms"
@@ -42,16 +43,9 @@ end
 
 ---@param term table
 ---@param wanted table
----@param seen table<table, boolean>?
----@return boolean
-local function contains(term, wanted, seen)
-   seen = seen or {}
-   if term == wanted or seen[term] then return term == wanted end
-   seen[term] = true
-   for _, operand in ipairs(term) do
-      if contains(operand, wanted, seen) then return true end
-   end
-   return false
+---@return boolean?
+local function contains(term, wanted)
+   return select(2, collections.reached({ term }, function(one) return one end))[wanted]
 end
 
 --- The option with other columns for the pair's key.

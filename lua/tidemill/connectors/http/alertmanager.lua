@@ -5,6 +5,8 @@
 --- resolves an alert has those of the row that began it.
 local abi = require "tidemill.abi"
 local characters = require "tidemill.values.characters"
+local collections = require "tidemill.values.collections"
+local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
 local views = require "tidemill.values.views"
@@ -37,16 +39,7 @@ local function merge(what, into, given)
    return into
 end
 
-local function find_alerts(node, found, seen)
-   if seen[node] then return found end
-   seen[node] = true
-   if node.kind == "alert" then
-      found[#found + 1] = node
-   else
-      for _, input in ipairs(node.inputs or { node.input }) do find_alerts(input, found, seen) end
-   end
-   return found
-end
+local function is_alert(node) return node.kind == "alert" end
 
 local function name_of(output) return output.alert and output.alert.name or output.job.name end
 
@@ -75,7 +68,7 @@ function M.follow(form, input)
       options.fail('to_http: format = "alertmanager" sends the rows of alert, not pairs; put '
          .. ":alert{ when = ... } before it")
    end
-   local alerts = find_alerts(input, {}, {})
+   local alerts = collections.having(inputs.up_to(input, is_alert), "alert")
    if #alerts > 1 then
       options.fail("to_http: the alerts at %s and %s would resolve each other, since their rows "
          .. "do not say whose they are; give each a to_http of its own, with an id",

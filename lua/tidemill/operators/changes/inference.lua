@@ -30,10 +30,6 @@ local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
----@param node table
----@return table[]
-local function inputs_of(node) return node.inputs or { node.input } end
-
 --- The event times of a node's rows, also if 0.3.0 gave them none (api/timing.lua).
 ---@param node table
 ---@return table[]?
@@ -82,7 +78,7 @@ function M.need_withdrawals(node)
    if not node.changes then return end
    if node.pass_withdrawals then return node.pass_withdrawals(node) end
    if node.stage then return end
-   for _, input in ipairs(inputs_of(node)) do M.need_withdrawals(input) end
+   for _, input in ipairs(inputs.of(node)) do M.need_withdrawals(input) end
 end
 
 local OF_ALL = { "is_released", "is_plain", "never_go" }
@@ -114,7 +110,7 @@ end
 ---@param node table
 ---@return table? node
 local function nulls_before(node)
-   for _, input in ipairs(inputs_of(node)) do
+   for _, input in ipairs(inputs.of(node)) do
       if input.nulls_from then return input.nulls_from end
    end
 end
@@ -177,7 +173,7 @@ end
 ---@param node table
 ---@param changes table
 local function follow_other_stage(node, changes)
-   local name, before = step_names.of(node), inputs_of(node)[1]
+   local name, before = step_names.of(node), inputs.of(node)[1]
    local text = ("%s: %s gives rows that change, and %s cannot take an earlier version back. %s")
       :format(name, changes.from, name, way_on(node))
    if not changes.is_released or changes.is_corrected then options.fail("%s", text) end
@@ -196,7 +192,7 @@ end
 local function pass_row_time(node)
    if node.event then return end
    local timed = {}
-   for i, input in ipairs(inputs_of(node)) do timed[i] = { event = M.time_of(input) } end
+   for i, input in ipairs(inputs.of(node)) do timed[i] = { event = M.time_of(input) } end
    node.row_time = inputs.unite_events(timed)
 end
 
@@ -222,7 +218,7 @@ end
 ---@param node table
 function M.inherit(node)
    if node.changes then return name_producer(node) end
-   local operator, changes = operators.of(node), M.unite(inputs_of(node))
+   local operator, changes = operators.of(node), M.unite(inputs.of(node))
    if operator and not node.inputs then node.versions_from = node.input.versions_from end
    if not changes or node.reads_changes or operator and operator.gives_events then return end
    if operator then

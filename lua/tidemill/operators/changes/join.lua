@@ -152,8 +152,7 @@ end
 ---@param right table
 ---@return true?
 local function expects_rows(name, left, right)
-   local is_left = {}
-   for _, source in ipairs(inputs.find(left, "source")) do is_left[source] = true end
+   local _, is_left = inputs.up_to(left)
    for _, source in ipairs(inputs.find(right, "source")) do
       if is_left[source] then return nil end
    end

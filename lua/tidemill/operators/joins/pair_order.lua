@@ -1,5 +1,6 @@
 --- The order that a join in time gives its pairs: by their time, or as they are completed
 --- (position_of_pair in engine/operators/joins/joins.c). The stages after the join decide.
+local inputs = require "tidemill.api.inputs"
 local rooms = require "tidemill.api.rooms"
 
 local M = {}
@@ -21,15 +22,8 @@ end
 ---@param join table
 ---@return boolean
 local function gets_pairs(node, join)
-   local list, seen = { node }, {}
-   for _, one in ipairs(list) do
-      for _, input in ipairs(one.inputs or { one.input }) do
-         if input == join then return true end
-         list[#list + 1] = not (seen[input] or order_of(input)) and input or nil
-         seen[input] = true
-      end
-   end
-   return false
+   local _, before = inputs.up_to({ inputs = inputs.of(node) }, order_of)
+   return before[join] == true
 end
 
 --- The stages that get the pairs of a join in its order: the first one of each kind.

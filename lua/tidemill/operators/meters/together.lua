@@ -13,11 +13,8 @@ local IN_ANY_ORDER = {
 ---@param node table
 ---@return table[] the nearest stages before it
 local function stages_before(node)
-   local found = {}
-   for _, input in ipairs(node.inputs or { node.input }) do
-      require("tidemill.operators.state.time_order").stages_before(input, found)
-   end
-   return found
+   local time_order = require "tidemill.operators.state.time_order"
+   return time_order.stages_before({ inputs = node.inputs, input = node.input }, {})
 end
 
 --- Whether a stage gives the same rows, in whatever order and batches its records come on time.
