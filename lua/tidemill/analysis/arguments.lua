@@ -3,8 +3,7 @@
 local bytecode = require "tidemill.analysis.bytecode"
 local dumps = require "tidemill.analysis.dumps"
 local flow = require "tidemill.analysis.flow"
-
-local set_of = bytecode.set_of
+local set_of = require("tidemill.values.collections").set_of
 
 local M = {}
 

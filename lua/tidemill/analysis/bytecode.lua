@@ -1,4 +1,5 @@
 --- Decodes the bytecode of functions, without running them. No other module reads instructions.
+local collections = require "tidemill.values.collections"
 local jutil = require "jit.util"
 local vmdef = require "jit.vmdef"
 
@@ -35,15 +36,7 @@ for i, name in ipairs(NAMES) do M.NUMBERS[name] = i - 1 end
 local NONE, DST, VAR, RBASE, NUM, STR, JUMP = 0, 1, 3, 4, 9, 10, 13
 local REGISTER_MAX = 255
 
---- @param text string words
----@return table<string, true>
-function M.set_of(text)
-   local set = {}
-   for word in text:gmatch("%S+") do set[word] = true end
-   return set
-end
-
-local set_of = M.set_of
+local set_of = collections.set_of
 local HAS_CONSTANT = set_of "FNEW GGET GSET KSTR TGETS TSETS"
 local IS_OPEN = set_of "CALLM CALLMT RETM TSETM"
 local GIVES_MANY = set_of "CALL CALLM ITERC ITERN VARG"

@@ -1,10 +1,11 @@
 --- The data flow in one function: which instructions may have made the value that another reads.
 --- All paths count. A `list` is a result of bytecode.instructions, and keeps what was found in it.
 local bytecode = require "tidemill.analysis.bytecode"
+local collections = require "tidemill.values.collections"
 
 local M = {}
 
-local COPIES = bytecode.set_of "MOV ISTC ISFC"
+local COPIES = collections.set_of "MOV ISTC ISFC"
 
 --- Whether an instruction only copies a register. ISTC and ISFC test it too.
 ---@param ins tidemill.Instruction

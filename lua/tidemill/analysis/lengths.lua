@@ -1,13 +1,14 @@
 --- Counts the elements of the lists `{a, b, ...}` that a function returns first. The count decides
 --- which keys a join takes for null, so a more exact one would change the rows of released jobs.
 local bytecode = require "tidemill.analysis.bytecode"
+local collections = require "tidemill.values.collections"
 
 local M = {}
 
 ---@alias tidemill.Lengths table<integer, integer?> by register, while it holds a new table
 
 -- With one of these, a list may have more elements than its instructions show.
-local INEXACT = bytecode.set_of "JMP FORI TSETM TDUP"
+local INEXACT = collections.set_of "JMP FORI TSETM TDUP"
 
 --- The lengths that hold on both ways to an instruction.
 ---@param lengths tidemill.Lengths

@@ -7,8 +7,7 @@ local effects = require "tidemill.analysis.effects"
 local flow = require "tidemill.analysis.flow"
 local lengths = require "tidemill.analysis.lengths"
 local library = require "tidemill.analysis.library"
-
-local set_of = bytecode.set_of
+local set_of = require("tidemill.values.collections").set_of
 
 local M = {}
 

@@ -1,6 +1,7 @@
 --- Checks tables of options: each name must be known, each value must have the right type and
 --- range. The error names the option, the value, what is allowed, and the script's line.
 local caller = require "tidemill.api.caller"
+local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
 local old_names = require "tidemill.api.old_names"
 local secrets = require "tidemill.api.secrets"
@@ -219,10 +220,7 @@ function checks.reader(value)
 end
 
 local function known_names(schema)
-   local names = {}
-   for name in pairs(schema) do names[#names + 1] = name end
-   table.sort(names)
-   return table.concat(names, ", ")
+   return table.concat(collections.sorted_keys(schema), ", ")
 end
 
 --- Check one value.

@@ -1,17 +1,12 @@
 --- A script's tools for text: docs/reference/text.md.
 local codings = require "tidemill.api.text.codings"
+local collections = require "tidemill.values.collections"
 local digests = require "tidemill.api.text.digests"
 local networks = require "tidemill.api.text.networks"
 local regex = require "tidemill.api.text.regex"
 local utf8 = require "tidemill.api.text.utf8"
 
 local M = { base64 = codings.base64, utf8 = utf8, regex = regex.new, network = networks.new }
-
-local function copy(functions)
-   local result = {}
-   for name, f in pairs(functions) do result[name] = f end
-   return result
-end
 
 M.key_of = digests.key_of
 
@@ -27,7 +22,7 @@ end
 function M.add(mill, spec)
    mill.regex, mill.network, mill.sha256 = regex.new, networks.new, digests.sha256
    mill.network_of = networks.network_of
-   for name, functions in pairs(codings) do mill[name] = copy(functions) end
+   for name, functions in pairs(codings) do mill[name] = collections.merged(functions) end
    function mill.hmac(key, ...) return (digests.hmac(spec, key, ...)) end
 end
 

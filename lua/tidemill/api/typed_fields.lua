@@ -1,4 +1,5 @@
 --- The option `types` of sources, and the description of named fields for C (struct csv_options).
+local collections = require "tidemill.values.collections"
 local options = require "tidemill.api.options"
 
 local M = {}
@@ -40,9 +41,7 @@ end
 ---@return string[] names
 ---@return string[] types
 local function describe_types(types)
-   local typed, kinds = {}, {}
-   for name in pairs(types) do typed[#typed + 1] = name end
-   table.sort(typed)
+   local typed, kinds = collections.sorted_keys(types), {}
    for i, name in ipairs(typed) do kinds[i] = types[name] end
    return typed, kinds
 end

@@ -54,6 +54,12 @@ function M.format_size(bytes)
    return ("%dB"):format(bytes)
 end
 
+--- The longest duration that divides two others.
+function M.common_divisor(a, b)
+   while b ~= 0 do a, b = b, a % b end
+   return a
+end
+
 --- A time in ms since 1970 as ISO 8601, in UTC, with a fraction only if it has one.
 ---@param ms number
 ---@return string

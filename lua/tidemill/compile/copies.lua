@@ -6,6 +6,7 @@
 --- table.insert at the end, and the script's local functions. All else lets a value escape.
 local arithmetic = require "tidemill.values.arithmetic"
 local bytecode = require "tidemill.analysis.bytecode"
+local collections = require "tidemill.values.collections"
 local dumps = require "tidemill.analysis.dumps"
 local flow = require "tidemill.analysis.flow"
 local lists = require "tidemill.values.lists"
@@ -13,7 +14,7 @@ local records = require "tidemill.values.records"
 local rewriting = require "tidemill.compile.rewriting"
 local usage = require "tidemill.compile.usage"
 
-local ANY, has, set_of = usage.ANY, usage.has, bytecode.set_of
+local ANY, has, set_of = usage.ANY, usage.has, collections.set_of
 
 local M = {}
 

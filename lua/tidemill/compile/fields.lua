@@ -1,6 +1,7 @@
 --- Finds the names of fields that a script's functions read, from their bytecode. The engine finds
 --- the line of a CSV file that has them, and reports which of them a file lacks.
 local bytecode = require "tidemill.analysis.bytecode"
+local collections = require "tidemill.values.collections"
 local field_names = require "tidemill.api.field_names"
 local flow = require "tidemill.analysis.flow"
 local formats = require "tidemill.api.formats"
@@ -56,13 +57,6 @@ function M.is_declared(node, name)
    return (given.types or {})[name] ~= nil or listed and listed[name] or false
 end
 
-local function sorted(set)
-   local list = {}
-   for name in pairs(set) do list[#list + 1] = name end
-   table.sort(list)
-   return list
-end
-
 --- The fields that a function reads of its first parameter: list of {name=, path=, line=}. The list
 --- is empty if the function also assigns to the parameter.
 function M.read_by(f)
@@ -86,7 +80,7 @@ function M.read_of(job, source)
          end
       end
    end
-   return sorted(names)
+   return collections.sorted_keys(names)
 end
 
 --- Whether an instruction reads a field of a value, and not a function of a library or a method.
@@ -109,7 +103,7 @@ function M.spelled(job)
       if type(node.field) == "string" then names[node.field] = true end
       for _, name in ipairs(field_names.of(node.fn)) do names[name] = true end
    end
-   return sorted(names)
+   return collections.sorted_keys(names)
 end
 
 --- The names of fields that aggregates read, as in mill.avg("price"), of any value.
@@ -123,7 +117,7 @@ function M.aggregated(job)
          end
       end
    end
-   return sorted(names)
+   return collections.sorted_keys(names)
 end
 
 return M

@@ -42,6 +42,13 @@ function M.is_lines(source)
    return not format_kinds.can(source.node.options.format).is_binary
 end
 
+--- The input of a test's batch: an empty list for each source.
+function M.new_batch(plan)
+   local batch = {}
+   for i = 1, #plan.sources do batch[i] = {} end
+   return batch
+end
+
 --- The kind of input that a source's segments have (codegen.lua).
 local function input_kind(source)
    if not M.is_text(source) then return "cells" end

@@ -6,6 +6,7 @@
 --- them, and with their members. It is *foreign* if its values come from such a place, and so may
 --- have metamethods. So may the tables that a function has *made*, if they escape. Reading a member
 --- counts as making it, since the lists of a view are tables.
+local collections = require "tidemill.values.collections"
 local marshal = require "tidemill.values.marshal"
 
 local M = {}
@@ -102,11 +103,7 @@ end
 
 --- @param u Usage
 ---@return table<any, Usage> a copy
-function M.members(u)
-   local members = {}
-   for name, member in next, find(u).members do members[name] = member end
-   return members
-end
+function M.members(u) return collections.merged(find(u).members) end
 
 --- Note that values of two usages meet. @return Usage that of both
 ---@param a Usage

@@ -196,12 +196,6 @@ local function letters_of(rows, describe)
    return list
 end
 
-local function new_batch(plan)
-   local batch = {}
-   for i = 1, #plan.sources do batch[i] = {} end
-   return batch
-end
-
 --- "expect", "expect in order", "expect 2", "expect in order 2".
 ---@return string? kind, integer output
 local function read_expect(head)
@@ -272,7 +266,7 @@ local function steps_of(case, plan, outline)
       if rehearsed then
          table.insert(steps, rehearsed)
       elseif section.head == "batch" then
-         table.insert(steps, { batch = new_batch(plan) })
+         table.insert(steps, { batch = plans.new_batch(plan) })
          read_records(case, plan, section, steps[#steps].batch, 1)
       elseif source and steps[#steps] and steps[#steps].batch then
          read_records(case, plan, section, steps[#steps].batch, tonumber(source))

@@ -10,6 +10,7 @@
 ---     options(call)          names of the options that a call takes: see call_with_table
 ---     paths(start)           files and folders whose paths begin with a text
 ---     topics()               names for `?name`
+local collections = require "tidemill.values.collections"
 local columns = require "tidemill.tools.columns"
 local tokens = require "tidemill.tools.tokens"
 
@@ -295,15 +296,9 @@ end
 
 --- Return the names that begin with a word, sorted and without duplicates.
 local function matching(word, names)
-   local list, seen = {}, {}
-   for _, name in ipairs(names) do
-      if name:sub(1, #word) == word and not seen[name] then
-         seen[name] = true
-         list[#list + 1] = name
-      end
-   end
-   table.sort(list)
-   return list
+   local found = {}
+   for _, name in ipairs(names) do found[name] = name:sub(1, #word) == word or nil end
+   return collections.sorted_keys(found)
 end
 
 --- Return the word at the end of a text, the candidate names, and whether they are fields.

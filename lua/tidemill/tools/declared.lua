@@ -1,5 +1,6 @@
 --- The declarations (api/rooms.lua) as people read them: what help, the editor's definitions and
 --- the generated pages share.
+local collections = require "tidemill.values.collections"
 local rooms = require "tidemill.api.rooms"
 local units = require "tidemill.api.units"
 
@@ -9,9 +10,7 @@ local M = {}
 ---@param map table<string, any>?
 ---@return fun(): string?, any
 function M.sorted(map)
-   local names, i = {}, 0
-   for name in pairs(map or {}) do names[#names + 1] = name end
-   table.sort(names)
+   local names, i = collections.sorted_keys(map or {}), 0
    return function()
       i = i + 1
       return names[i], map and map[names[i]]

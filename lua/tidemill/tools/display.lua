@@ -1,5 +1,6 @@
 --- Turns the rows of a result into lines, in the mode that `mode "csv"` has chosen. A process has
 --- one prompt, so the mode is kept here.
+local collections = require "tidemill.values.collections"
 local exact_rows = require "tidemill.tools.exact_rows"
 local format_kinds = require "tidemill.api.format_kinds"
 local grid = require "tidemill.tools.grid"
@@ -39,11 +40,7 @@ function MODES.table(texts, shape, width)
    return lines or grid.field_lines(heads, cells)
 end
 
-function MODES.json(texts)
-   local lines = {}
-   for i, text in ipairs(texts) do lines[i] = text end
-   return lines
-end
+function MODES.json(texts) return collections.merged(texts) end
 
 --- A format of tables, such as CSV, is a mode too.
 ---@param name string

@@ -3,6 +3,7 @@
 --- An entry is an expression, whose values are shown, or statements. Its local variables are kept
 --- as globals, so that later entries see them, also those of a script that was pasted. An entry
 --- that fails changes no variable.
+local collections = require "tidemill.values.collections"
 local engine = require "tidemill.engine"
 local long_literals = require "tidemill.api.long_literals"
 local tokens = require "tidemill.tools.tokens"
@@ -46,15 +47,9 @@ local function compile(place, text)
    return chunk, chunk and "statements" or err, not chunk and 1 or nil
 end
 
-local function copy(t)
-   local result = {}
-   for name, value in next, t do result[name] = value end
-   return result
-end
-
 --- Set a table back to what it was.
 local function restore(t, before)
-   for name in next, copy(t) do t[name] = before[name] end
+   for name in next, collections.merged(t) do t[name] = before[name] end
    for name, value in next, before do t[name] = value end
 end
 
@@ -137,7 +132,7 @@ function M.run(place, text)
    for _, one in ipairs(long_literals.find(text)) do engine.log("warn", one.text) end
    local shown = { n = 0 }
    local function take(...) shown = { n = select("#", ...), ... } end
-   local before = copy(place.env)
+   local before = collections.merged(place.env)
    place.running = text
    local ok, err, is_stopped = call_entry(function()
       if kind == "expression" then chunk(take) else take(chunk(keep_locals(place.env))) end

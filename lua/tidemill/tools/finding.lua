@@ -1,20 +1,16 @@
 --- Finds the data directory of the job that a command names, and lets root act as its owner.
 --- The order is in docs/reference/finding.md.
+local collections = require "tidemill.values.collections"
 local engine = require "tidemill.engine"
 
 local M = {}
 
 local HERE = ".tidemill"
 
-local function set_of(words)
-   local set = {}
-   for word in words:gmatch("%S+") do set[word] = true end
-   return set
-end
-
-local ONLY_READS = set_of "stats errors why profile peek trace history diff replay health check"
+local ONLY_READS = collections.set_of "stats errors why profile peek trace history diff replay \z
+   health check"
 --- These commands run no script, and need root's rights again for the files that root has named.
-local NAMES_FILES = set_of "backup restore check"
+local NAMES_FILES = collections.set_of "backup restore check"
 
 --- What the job noted when it last ran: job, script, folder, credentials, and started, the
 --- script of its start. All may be missing.

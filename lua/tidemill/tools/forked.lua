@@ -1,6 +1,7 @@
 --- What is different when a fork loads a script (engine/change/fork/forked_script.h).
 local engine = require "tidemill.engine"
 local captured = require "tidemill.tools.lint.captured"
+local printing = require "tidemill.tools.printing"
 
 local M = {}
 
@@ -22,9 +23,7 @@ end
 --- Return the path by which the job would name a script. Error messages contain the path, and may
 --- end up in rows.
 local function path_in_job(path, job_path)
-   if path == engine.real_path(job_path) then return job_path end
-   local here = (engine.real_path(".") or "") .. "/"
-   return path:sub(1, #here) == here and path:sub(#here + 1) or path
+   return path == engine.real_path(job_path) and job_path or printing.short_path(path)
 end
 
 --- Change a spec of tidemill.compile.script before it is loaded. It gets the field `refusal` if

@@ -53,7 +53,7 @@ end
 
 --- The columns of the rows, in the order in which they come.
 ---@param fields_of function(row) -> names of the row's fields in their order
-local function find_columns(rows, fields_of)
+function M.find_columns(rows, fields_of)
    local names, seen = {}, {}
    for i, row in ipairs(rows) do
       for _, name in ipairs(fields_of(i, row)) do
@@ -93,7 +93,7 @@ local function cut_into_cells(rows, shape, fields_of)
       bodies[i] = add_place(cells[i], row, shape)
       all_objects = all_objects and M.is_object(bodies[i])
    end
-   local names = all_objects and find_columns(bodies, fields_of) or {}
+   local names = all_objects and M.find_columns(bodies, fields_of) or {}
    for i, body in ipairs(bodies) do
       for j, name in ipairs(names) do cells[i][first + j] = body[name] end
       if #names == 0 then cells[i][first + 1] = body end

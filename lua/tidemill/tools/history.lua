@@ -1,5 +1,6 @@
 --- `tidemill history JOB` lists the versions of a job's script and what has happened in its past,
 --- shows what changed in the text, and checks that the past is repeatable.
+local collections = require "tidemill.values.collections"
 local engine = require "tidemill.engine"
 local attachments = require "tidemill.api.attachments"
 local finding = require "tidemill.tools.finding"
@@ -12,17 +13,7 @@ local COLOURS = { ["-"] = 31, ["+"] = 32, ["@"] = 36 }
 
 -- The list
 
-local function sorted_names(...)
-   local names, seen = {}, {}
-   for i = 1, select("#", ...) do
-      for name in pairs((select(i, ...))) do
-         if not seen[name] then names[#names + 1] = name end
-         seen[name] = true
-      end
-   end
-   table.sort(names)
-   return names
-end
+local function sorted_names(a, b) return collections.sorted_keys(collections.merged(a, b)) end
 
 --- What changed in --set or --option since the version before, as a user would write it.
 local function print_values(option, values, before)

@@ -3,6 +3,7 @@
 local attachments = require "tidemill.api.attachments"
 local captured = require "tidemill.tools.lint.captured"
 local changes = require "tidemill.tools.lint.changes"
+local collections = require "tidemill.values.collections"
 local edition = require "tidemill.tools.lint.edition"
 local editions = require "tidemill.api.editions"
 local fields = require "tidemill.compile.fields"
@@ -72,11 +73,7 @@ local function is_silenced(lines, code, number)
    return false
 end
 
-local function split_lines(text)
-   local lines = {}
-   for line in ((text or "") .. "\n"):gmatch("([^\n]*)\n") do lines[#lines + 1] = line end
-   return lines
-end
+local function split_lines(text) return collections.matches(text .. "\n", "([^\n]*)\n") end
 
 local function find(script, rules, left_out)
    local found, seen, lines = {}, {}, {}

@@ -1,4 +1,5 @@
 --- Writes plain values as Lua text, as a person would.
+local collections = require "tidemill.values.collections"
 local decimals = require "tidemill.values.decimals"
 local inspect = require "tidemill.tools.inspect"
 local integers = require "tidemill.values.integers"
@@ -8,11 +9,8 @@ local values = require "tidemill.values.values"
 
 local M = {}
 
-local KEYWORDS = {}
-for word in ("and break do else elseif end false for function goto if in local nil not or repeat "
-   .. "return then true until while"):gmatch("%a+") do
-   KEYWORDS[word] = true
-end
+local KEYWORDS = collections.set_of "and break do else elseif end false for function goto if in \z
+   local nil not or repeat return then true until while"
 
 local function write_string(text)
    return (("%q"):format(text):gsub("\\\n", "\\n"))

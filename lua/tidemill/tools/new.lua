@@ -1,5 +1,6 @@
 --- `tidemill new` makes a folder with a job that runs at once: an example of scripts/ with its
 --- tests and its input. Rooms add templates of other things.
+local collections = require "tidemill.values.collections"
 local engine = require "tidemill.engine"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
@@ -18,12 +19,7 @@ local INPUTS = {
 }
 
 --- The names of the examples, sorted.
-function M.names()
-   local list = {}
-   for name in pairs(INPUTS) do list[#list + 1] = name end
-   table.sort(list)
-   return list
-end
+function M.names() return collections.sorted_keys(INPUTS) end
 
 --- Replace each `from`, which is plain text and not a pattern.
 local function replace(text, from, to)

@@ -1,4 +1,5 @@
 --- `tidemill replay`: the story of one key, from a fork.
+local collections = require "tidemill.values.collections"
 local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
@@ -74,9 +75,7 @@ local function is_meant(label, text)
 end
 
 local function others_got_it(options, passed_over)
-   local labels = {}
-   for label in pairs(passed_over) do labels[#labels + 1] = label end
-   table.sort(labels)
+   local labels = collections.sorted_keys(passed_over)
    return ("no operator %s got the key %s; these did: %s")
       :format(options.operator, options.key, table.concat(labels, ", "))
 end

@@ -1,4 +1,5 @@
 --- `tidemill run` runs a script, a stored version of a script, or all scripts of a folder.
+local collections = require "tidemill.values.collections"
 local command_script = require "tidemill.tools.command_script"
 local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
@@ -121,9 +122,7 @@ local function warn_about(plan, spec)
    for _, text in ipairs(require("tidemill.tools.launch").warnings(plan, spec)) do
       message(text, "warn")
    end
-   local allowed = {}
-   for name in pairs(spec.allowed) do allowed[#allowed + 1] = name end
-   table.sort(allowed)
+   local allowed = collections.sorted_keys(spec.allowed)
    if #allowed > 0 then
       message("the script may use " .. table.concat(allowed, ", "), "info")
    end

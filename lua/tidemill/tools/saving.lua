@@ -1,5 +1,6 @@
 --- Makes a script of what was built at the prompt: only the entries that the last stream needs,
 --- with the job's sources instead of mill.stream and mill.file, which scripts do not have.
+local collections = require "tidemill.values.collections"
 local effects = require "tidemill.tools.saving.effects"
 local layout = require "tidemill.tools.saving.layout"
 local literal = require "tidemill.tools.literal"
@@ -108,17 +109,12 @@ local function write_stream(job, argument, opening)
    return ("%s:queue_stream { %s }"):format(job, is_list and inner or "{ " .. inner .. " }")
 end
 
-local function merge(first, second)
-   local result = {}
-   for name, value in pairs(first or {}) do result[name] = value end
-   for name, value in pairs(second or {}) do result[name] = value end
-   return result
-end
-
 --- Merge the options of a mill.file. Given options and types override those that were found.
 function M.merge_options(found, given)
-   local options = merge(found, given)
-   if type(options.types) == "table" then options.types = merge(found.types, options.types) end
+   local options = collections.merged(found, given)
+   if type(options.types) == "table" then
+      options.types = collections.merged(found.types, options.types)
+   end
    return options
 end
 

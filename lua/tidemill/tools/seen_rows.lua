@@ -17,16 +17,9 @@ local COUNT, TRIES = 10, 20 -- records of a test; sets to try, as the first may 
 
 --- Return the names of the fields of all rows, since a row may lack some.
 local function fields_of(rows)
-   local names, seen = {}, {}
-   for i = 1, math.min(#rows, COUNT * TRIES) do
-      for _, name in ipairs(grid.fields_in_order(rows[i], records.json.decode(rows[i]))) do
-         if not seen[name] then
-            seen[name] = true
-            names[#names + 1] = name
-         end
-      end
-   end
-   return names
+   return grid.find_columns({ unpack(rows, 1, COUNT * TRIES) }, function(_, row)
+      return grid.fields_in_order(row, records.json.decode(row))
+   end)
 end
 
 --- A record that becomes a text again keeps the digits of its numbers.

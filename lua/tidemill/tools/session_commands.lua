@@ -1,5 +1,6 @@
 --- The commands of the prompt of `tidemill repl`: help, save, run, explain. Each is a function that
 --- notes what to do when the entry has ended. A command's bare name runs the command, too.
+local collections = require "tidemill.values.collections"
 local command_line = require "tidemill.tools.command_line"
 local display = require "tidemill.tools.display"
 local editions = require "tidemill.api.editions"
@@ -41,11 +42,7 @@ run()                      starts that script; run "--once" exits at the end of 
 explain()                  shows how the last stream runs
 Tab completes, Ctrl-C interrupts, Ctrl-D exits]]
 
-local function split_lines(text)
-   local lines = {}
-   for line in (text .. "\n"):gmatch("([^\n]*)\n") do lines[#lines + 1] = line end
-   return lines
-end
+local function split_lines(text) return collections.matches(text .. "\n", "([^\n]*)\n") end
 
 --- @param name string? what the help is about
 --- @return table lines

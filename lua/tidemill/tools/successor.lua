@@ -1,4 +1,5 @@
 --- Loads the script that is to take over in a running job, in a Lua state beside it.
+local collections = require "tidemill.values.collections"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local forked = require "tidemill.tools.forked"
@@ -7,12 +8,6 @@ local launch = require "tidemill.tools.launch"
 local M = {}
 
 local spec, planned
-
-local function set_of(names)
-   local set = {}
-   for _, name in ipairs(names) do set[name] = true end
-   return set
-end
 
 --- The labels of operators have the script's path, so a file keeps the name that it runs under.
 local function path_of(request, known)
@@ -52,7 +47,7 @@ function M.prepare(request, known)
       read_from = release_of(request, known),
       args = request.set or known.args,
       overrides = request.option or known.overrides,
-      allow = request.allow and set_of(request.allow) or known.allow,
+      allow = request.allow and collections.set_of(request.allow) or known.allow,
       time_ms = os.time() * 1000, modules = {}, is_foreign = request.foreign,
       is_offline = request.offline,
    }
@@ -87,10 +82,6 @@ function M.texts()
 end
 
 ---@return table list of the paths of M.texts()
-function M.files()
-   local list = {}
-   for path in pairs(M.texts()) do list[#list + 1] = path end
-   return list
-end
+function M.files() return collections.sorted_keys(M.texts()) end
 
 return M

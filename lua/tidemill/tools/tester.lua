@@ -6,6 +6,7 @@
 local abi = require "tidemill.abi"
 local cases = require "tidemill.tools.cases"
 local checks = require "tidemill.tools.tester.checks"
+local collections = require "tidemill.values.collections"
 local command_script = require "tidemill.tools.command_script"
 local engine = require "tidemill.engine"
 local launch_module = require "tidemill.tools.launch"
@@ -184,16 +185,9 @@ end
 
 M.run_test = run_test
 
-function M.run_options()
-   return { mode = "test" }
-end
-
 --- The options of a job in a test: those that are given, and the number of workers.
 function M.overrides_of(given, workers)
-   local overrides = {}
-   for name, value in pairs(given) do overrides[name] = value end
-   overrides.workers = tostring(workers)
-   return overrides
+   return collections.merged(given, { workers = tostring(workers) })
 end
 
 local function spec_of(path, text, settings)
@@ -295,8 +289,7 @@ local function read_settings(given)
       junit, err = io.open(given.junit, "wb") -- before the tests, which may take long
       if not junit then return nil, "--junit " .. err end
    end
-   local run = M.run_options()
-   run.jit_off = given.jit == "off"
+   local run = { mode = "test", jit_off = given.jit == "off" }
    return {
       args = command.args, allow = command.allow, junit = junit,
       workers = given.workers, if_any = given.if_any, filters = given.filter or {}, found = 0,

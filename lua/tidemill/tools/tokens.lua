@@ -1,9 +1,10 @@
 --- The tokens of a Lua text, which may be unfinished or invalid.
+local collections = require "tidemill.values.collections"
+
 local M = {}
 
-local OPENS, CLOSES = {}, {}
-for word in ("function do if repeat ( { ["):gmatch("%S+") do OPENS[word] = true end
-for word in ("end until ) } ]"):gmatch("%S+") do CLOSES[word] = true end
+local OPENS = collections.set_of "function do if repeat ( { ["
+local CLOSES = collections.set_of "end until ) } ]"
 
 local PAIRS = {} -- operators of two characters
 for word in ("== ~= <= >= ->"):gmatch("%S+") do PAIRS[word] = word end

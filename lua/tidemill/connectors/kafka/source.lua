@@ -2,6 +2,7 @@
 --- here.
 local cluster = require "tidemill.connectors.kafka.cluster"
 local codecs = require "tidemill.connectors.kafka.codecs"
+local collections = require "tidemill.values.collections"
 local formats = require "tidemill.api.formats"
 local kafka = require "tidemill.api.kafka"
 local options = require "tidemill.api.options"
@@ -13,17 +14,15 @@ local OPTIONS = rooms.options("Job", "kafka")
 
 --- @return string[] their names, sorted, each once
 local function check_topics(given)
-   local list, seen = {}, {}
+   local topics = {}
    if type(given) == "table" and (values.list_length(given) or 0) == 0 then
       options.fail('kafka: topics must be a name or a list of names: '
          .. 'topics = { "clicks", "views" }')
    end
    for _, name in ipairs(type(given) == "table" and given or { given }) do
-      if not seen[kafka.check_topic("kafka", name)] then list[#list + 1] = name end
-      seen[name] = true
+      topics[kafka.check_topic("kafka", name)] = true
    end
-   table.sort(list)
-   return list
+   return collections.sorted_keys(topics)
 end
 
 --- Refuse the classes of Lua's and Java's patterns, which would silently match other topics.

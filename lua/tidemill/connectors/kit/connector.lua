@@ -1,4 +1,5 @@
 --- t:connector: finds the guarantee that a source or an output really gives.
+local collections = require "tidemill.values.collections"
 local definition = require "tidemill.connectors.lua.definition"
 local fake = require "tidemill.connectors.kit.fake"
 local json = require("tidemill.values.records").json
@@ -79,11 +80,9 @@ end
 ---@param changes table? of its options
 ---@return table use
 local function load(test, changes)
-   local use, given = test.tools.load().job.nodes[test.index].connector, {}
+   local use = test.tools.load().job.nodes[test.index].connector
    if not changes then return use end
-   for name, value in pairs(use.given) do given[name] = value end
-   for name, value in pairs(changes) do given[name] = value end
-   return definition.use(use.definition, use.role, given)
+   return definition.use(use.definition, use.role, collections.merged(use.given, changes))
 end
 
 --- Set test.batches. A batch has two rows or more, so that a fault can strike between them.

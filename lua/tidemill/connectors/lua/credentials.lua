@@ -1,5 +1,6 @@
 --- The secrets in a connector's options. The script has references to them (api/secrets.lua); the
 --- connector's own Lua state gets their values, because protocols encode them in many ways.
+local collections = require "tidemill.values.collections"
 local secrets = require "tidemill.api.secrets"
 local url = require("tidemill.api.text.codings").url
 
@@ -38,15 +39,12 @@ function M.as_references(o) return map_texts(o, tostring, {}) end
 ---@param o table
 ---@return string[] references sorted
 function M.references(o)
-   local list, seen = {}, {}
+   local found = {}
    map_texts(o, function(text)
-      for reference in text:gmatch(REFERENCE) do
-         if not seen[reference] then list[#list + 1], seen[reference] = reference, true end
-      end
+      for reference in text:gmatch(REFERENCE) do found[reference] = true end
       return text
    end, {})
-   table.sort(list)
-   return list
+   return collections.sorted_keys(found)
 end
 
 ---@param o table

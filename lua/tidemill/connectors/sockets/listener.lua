@@ -1,5 +1,6 @@
 --- What all sources share that wait for clients: those of listen, and those of other rooms on the
 --- socket of engine/connectors/sockets/receive_listen.h. Their options are the group `listener`.
+local collections = require "tidemill.values.collections"
 local formats = require "tidemill.api.formats"
 local options = require "tidemill.api.options"
 local tls = require "tidemill.api.tls"
@@ -18,10 +19,8 @@ local M = {}
 ---@param default string|integer
 ---@return table schema
 function M.with_default(schema, name, default)
-   local spec = {}
-   for key, value in pairs(schema[name]) do spec[key] = value end
-   spec.default = default
-   schema[name] = spec
+   schema[name] = collections.merged(schema[name])
+   schema[name].default = default
    return schema
 end
 

@@ -1,5 +1,6 @@
 --- Checks the options of patterns, access logs, logfmt and syslog, for api/formats.lua.
 local abi = require "tidemill.abi"
+local collections = require "tidemill.values.collections"
 local options = require "tidemill.api.options"
 local repeats = require "tidemill.formats.logs.repeats"
 local typed_fields = require "tidemill.api.typed_fields"
@@ -66,8 +67,7 @@ end
 ---@param given table
 ---@return table<string, boolean>
 local function access_log_names(given)
-   local names = {}
-   for name in ACCESS_LOG_FIELDS:gmatch("%S+") do names[name] = true end
+   local names = collections.set_of(ACCESS_LOG_FIELDS)
    for name in BALANCER_FIELDS:gmatch("%S+") do
       names[name] = names[name] or given.load_balancer ~= false or nil
    end
@@ -121,9 +121,7 @@ local function only_time() return { "time" } end
 ---@param given table
 ---@return string[]
 local function times_of_pattern(given)
-   local names = {}
-   for name in given.layout:gmatch("<([^<>:]+):time>") do names[#names + 1] = name end
-   return names
+   return collections.matches(given.layout, "<([^<>:]+):time>")
 end
 
 ---@param given table

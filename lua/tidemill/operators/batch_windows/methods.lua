@@ -34,11 +34,6 @@ local function check_size(name, what, value, interval)
    return ms
 end
 
-local function greatest_common_divisor(a, b)
-   while b ~= 0 do a, b = b, a % b end
-   return a
-end
-
 --- Give a node its window.
 ---@param slide string? by default, each batch of the stream gives a window
 local function add_window(stream, name, node, size, slide)
@@ -52,7 +47,7 @@ local function add_window(stream, name, node, size, slide)
    end
    node.stage = node.elements and "elements" or "windows"
    node.window = { kind = "sliding", size = ms, slide = every, emit = "final", is_by_batch = true,
-      pane = greatest_common_divisor(ms, every) }
+      pane = units.common_divisor(ms, every) }
    return node
 end
 

@@ -96,11 +96,6 @@ function M.tumbling(self, size, given)
       emit = checked.emit, correct_for = checked.correct_for }, checked)
 end
 
-local function greatest_common_divisor(a, b)
-   while b ~= 0 do a, b = b, a % b end
-   return a
-end
-
 local PANES_MAX = 10000 -- of one window
 
 function M.sliding(self, size, slide, given)
@@ -111,7 +106,7 @@ function M.sliding(self, size, slide, given)
       fail("sliding", "the slide %s is larger than the size %s: records between windows would be "
          .. "in none", slide, size)
    end
-   local pane = greatest_common_divisor(ms, every)
+   local pane = units.common_divisor(ms, every)
    if ms / pane > PANES_MAX then
       fail("sliding", "a window of %s every %s is made of %d parts; at most %d are possible", size,
          slide, ms / pane, PANES_MAX)

@@ -1,5 +1,6 @@
 --- The lint rules for the operators of a job.
 local bytecode = require "tidemill.analysis.bytecode"
+local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local field_names = require "tidemill.api.field_names"
@@ -23,13 +24,6 @@ local function fields_of(script, node)
    return fields.read_by(node.fn)
 end
 
-local function names_in(set)
-   local list = {}
-   for name in pairs(set) do list[#list + 1] = name end
-   table.sort(list)
-   return table.concat(list, ", ")
-end
-
 --- Return a name in lower case, without the blanks around it or a leading #.
 local function plain(name) return name:match("^[%s#]*(.-)%s*$"):lower() end
 
@@ -51,7 +45,8 @@ function M.fields(script, report)
          for _, field in ipairs(known[source] and fields_of(script, node) or {}) do
             if not has_field(known[source], field.name) then
                report("T102", field, ("the records of %s have no field %q; they have %s")
-                  :format(source.target, field.name, names_in(known[source])))
+                  :format(source.target, field.name,
+                     table.concat(collections.sorted_keys(known[source]), ", ")))
             end
          end
       end

@@ -4,6 +4,7 @@
 --- the rows and states of the story. The saved test expects the rows of that try.
 local base64 = require("tidemill.api.text").base64
 local decimals = require "tidemill.values.decimals"
+local declared = require "tidemill.tools.declared"
 local engine = require "tidemill.engine"
 local exact_rows = require "tidemill.tools.exact_rows"
 local format_kinds = require "tidemill.api.format_kinds"
@@ -132,13 +133,6 @@ local function write_rows(lines, rows, output, plan)
    if #rows > 0 then lines[#lines + 1] = "   " .. close end
 end
 
-local function sorted_states(states)
-   local list = {}
-   for _, event in pairs(states) do list[#list + 1] = event end
-   table.sort(list, function(a, b) return a.operator < b.operator end)
-   return list
-end
-
 --- Return how many batches the test runs for batch i of the story.
 local function batches_until(how, i)
    local batch, after = how.story.batches[i], how.story.batches[i + 1]
@@ -163,7 +157,7 @@ local function exact_value(shown)
 end
 
 local function write_given(lines, how)
-   for _, event in ipairs(sorted_states(how.story.given)) do
+   for _, event in declared.sorted(how.story.given) do
       if event.after ~= nil and how.nodes[event.operator] then
          lines[#lines + 1] = ("   t:state(%s, { { %s, %s } })"):format(
             literal.write(state_name(how.nodes[event.operator])), literal.write(event.key),
@@ -173,7 +167,7 @@ local function write_given(lines, how)
 end
 
 local function write_states(lines, how)
-   for _, event in ipairs(sorted_states(how.story.states)) do
+   for _, event in declared.sorted(how.story.states) do
       local node = how.nodes[event.operator]
       if has_plain_state(node) then
          lines[#lines + 1] = ("   t:expect_state(%s, %s, %s)"):format(
@@ -248,7 +242,7 @@ local function refuse(how)
    for i, batch in ipairs(how.story.batches) do
       inputs, batches = inputs + #batch.inputs, batches + batches_until(how, i)
    end
-   for _, event in ipairs(sorted_states(how.story.given)) do
+   for _, event in declared.sorted(how.story.given) do
       local node = how.nodes[event.operator]
       if node and event.after ~= nil and not has_plain_state(node) then
          return ("%s had a state for the key before batch %.0f, and a test cannot begin with "
@@ -315,7 +309,7 @@ local function make_text(key, events, script, folder, path)
    end
    local function run(text, change_steps)
       local ok, err = pcall(function()
-         return tester.run_test(spec(), tester.load_tests(path, text)[1], tester.run_options(),
+         return tester.run_test(spec(), tester.load_tests(path, text)[1], {},
             change_steps)
       end)
       return not ok and tostring(err) or err

@@ -1,4 +1,5 @@
 --- Compares the rows that a test expects with those that came. Rows are texts of JSON.
+local collections = require "tidemill.values.collections"
 local marks = require "tidemill.values.marks"
 local matching = require "tidemill.tools.matching"
 local records = require "tidemill.values.records"
@@ -13,9 +14,7 @@ local function shape_of(value, numbers)
    elseif type(value) ~= "table" or value == marks.null or next(value) == nil then
       return records.json.encode(value)
    end
-   local names, texts = {}, {}
-   for name in pairs(value) do names[#names + 1] = name end
-   table.sort(names)
+   local names, texts = collections.sorted_keys(value), {}
    for i, name in ipairs(names) do
       texts[i] = records.json.encode(name) .. ":" .. shape_of(value[name], numbers)
    end

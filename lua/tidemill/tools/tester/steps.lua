@@ -10,6 +10,7 @@
 ---
 --- The last three have the `line` of the script, and may have a `tolerance`.
 local caller = require "tidemill.api.caller"
+local collections = require "tidemill.values.collections"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
 local migration = require "tidemill.api.migration"
@@ -26,12 +27,6 @@ local M = {}
 local Test = {}
 
 local here = caller.line
-
-local function new_batch(plan)
-   local batch = {}
-   for i = 1, #plan.sources do batch[i] = {} end
-   return batch
-end
 
 local function is_empty(batch)
    for _, list in ipairs(batch) do
@@ -111,10 +106,8 @@ end
 ---     fields                 what t:message takes for this source alone, as for options.check
 ---     convert(node, fields)  returns the message for values/messages.lua
 ---     split(node, message)   returns a list with a message for each of its records
-local MESSAGE, FORMS = {}, {}
-for name, spec in pairs(rooms.METHODS.Test.message.room.classes.Message.fields) do
-   MESSAGE[name] = spec
-end
+local MESSAGE = collections.merged(rooms.METHODS.Test.message.room.classes.Message.fields)
+local FORMS = {}
 for _, form in ipairs(rooms.code "test_messages") do
    FORMS[form.source] = form
    for name, spec in pairs(form.fields) do MESSAGE[name] = spec end
@@ -186,10 +179,8 @@ end
 ---@param record any
 ---@return table
 local function own_message_of(node, record)
-   local fields = {}
-   for name, value in pairs(getmetatable(record) == Message and record or { value = record }) do
-      fields[name] = value
-   end
+   local fields = getmetatable(record) == Message and collections.merged(record)
+      or { value = record }
    if fields.value ~= nil then fields.value = line_of(node, fields.value) end
    return FORMS[node.source].convert(node, fields)
 end
@@ -339,7 +330,7 @@ function Test:advance(duration)
    if not ms then options.fail("t:advance: %s", err) end
    for _ = 1, math.max(1, math.floor(ms / self.interval)) do
       local batch = self.waiting
-      self.waiting = new_batch(self.plan)
+      self.waiting = plans.new_batch(self.plan)
       self.silent_ms = is_empty(batch) and self.silent_ms + self.interval or 0
       table.insert(self.steps, { batch = batch })
    end
@@ -485,7 +476,7 @@ end
 function M.new(plan, interval)
    -- Fields without a value are false, since reading a missing field raises an error.
    return setmetatable({
-      plan = plan, steps = {}, states = {}, interval = interval, waiting = new_batch(plan),
+      plan = plan, steps = {}, states = {}, interval = interval, waiting = plans.new_batch(plan),
       unread_line = false, breaks_rules = false, given_answers = {}, is_live = false,
       silent_ms = 0, checks = {},
    }, Test)
