@@ -144,11 +144,11 @@ end
 
 --- Call visit(instructions) for a function and all functions that are written inside of it.
 ---@param f tidemill.Code
----@param visit fun(list: tidemill.Instruction[])
+---@param visit fun(list: tidemill.Instruction[], f: tidemill.Code)
 ---@param read function? M.as_patched; by default M.instructions
 function M.each_function(f, visit, read)
    local list = (read or M.instructions)(f)
-   visit(list)
+   visit(list, f)
    for _, ins in ipairs(list) do
       if ins.op == "FNEW" then M.each_function(ins.constant, visit, read) end
    end

@@ -36,10 +36,8 @@ local function find_callee(f, list)
    local to = (flow.writer(list, list[#list], register) or flow.parameter(list, register)).at
    local is_member = to > 1 and list[to].op == "TGETS" and list[to].b == register
    local from = is_member and to - 1 or to
-   if from < 1 or list[from].op ~= "UGET" or list[from].a ~= register then return nil end
-   local _, value = debug.getupvalue(f, list[from].d + 1)
-   if is_member then value = type(value) == "table" and rawget(value, list[to].constant) end
-   return value, from, to
+   local callee, after = constructors.read_callee(f, list, from, register)
+   return after == to + 1 and callee, from, to
 end
 
 --- Whether a function always ends with its last instruction, and never jumps over instruction

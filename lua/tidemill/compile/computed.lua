@@ -32,13 +32,17 @@ local function is_of_loop(op)
    return op:find "FOR" or op:find "ITER" or op:find "LOOP" or op == "ISNEXT" or op == "JMP"
 end
 
-local function add_constants(texts, f)
+---@param values table
+---@param f function|userdata a function, or the prototype of one
+---@return table values
+local function collect_constants(values, f)
    local info = jutil.funcinfo(f)
    for i = -info.gcconsts, info.nconsts - 1 do
       local constant = jutil.funck(f, i)
-      texts[#texts + 1] = text_of(constant)
-      if type(constant) == "proto" then add_constants(texts, constant) end
+      values[#values + 1] = constant
+      if type(constant) == "proto" then collect_constants(values, constant) end
    end
+   return values
 end
 
 local function hash_of(f)
@@ -49,24 +53,15 @@ local function hash_of(f)
             texts[#texts + 1] = is_of_loop(ins.op) and "-" or ins.op .. ins.a .. "," .. ins.d
          end
       end, bytecode.as_patched)
-      add_constants(texts, reached)
+      for _, value in ipairs(collect_constants({}, reached)) do
+         texts[#texts + 1] = text_of(value)
+      end
       for i = 1, debug.getinfo(reached, "u").nups do
          texts[#texts + 1] = text_of((select(2, debug.getupvalue(reached, i))))
       end
    end
    local text = table.concat(texts, " ")
    return ("%.0f"):format(abi.C.mill_hash(text, #text))
-end
-
----@param values table
----@param f function|userdata a function, or the prototype of one
-local function collect_constants(values, f)
-   local info = jutil.funcinfo(f)
-   for i = -info.gcconsts, info.nconsts - 1 do
-      local constant = jutil.funck(f, i)
-      values[#values + 1] = constant
-      if type(constant) == "proto" then collect_constants(values, constant) end
-   end
 end
 
 --- More than hash_of tells apart, whose results stores have: also jumps, the contents of table
@@ -83,8 +78,7 @@ local function read_code(f)
          if ins.op == "GGET" then values[ins.constant] = rawget(globals, ins.constant) end
       end
    end, bytecode.as_patched)
-   collect_constants(values, f)
-   return table.concat(texts, " "), values
+   return table.concat(texts, " "), collect_constants(values, f)
 end
 
 ---@param texts string[]

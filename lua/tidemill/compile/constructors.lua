@@ -35,7 +35,7 @@ end
 --- What an instruction of the function fetches to call it: a captured function, or one of a
 --- captured table.
 ---@return any value, integer? the next instruction
-local function read_callee(f, list, pc, register)
+function M.read_callee(f, list, pc, register)
    local ins, after = list[pc], list[pc + 1]
    if not ins or ins.op ~= "UGET" or ins.a ~= register then return nil end
    local _, value = debug.getupvalue(f, ins.d + 1)
@@ -53,7 +53,7 @@ end
 --- The names in a call mill.pick(record, "name", ...), which begins at an instruction.
 ---@return table? names, integer? the place of the call itself
 local function read_pick(f, list, pc, register)
-   local callee, at = read_callee(f, list, pc, register)
+   local callee, at = M.read_callee(f, list, pc, register)
    local record = list[at]
    if callee ~= records.pick or record.op ~= "MOV" or record.d ~= RECORD then return nil end
    local names = {}
@@ -191,7 +191,7 @@ end
 ---@return table? names of mill.pick, integer? how many registers the change needs more
 function Finder:read_with(first)
    local list, register = self.list, self.list[first].a
-   local callee, at = read_callee(self.f, list, first, register)
+   local callee, at = M.read_callee(self.f, list, first, register)
    if callee ~= records.with or not is_call(list[#list], register, 2) then return nil end
    local names, call = read_pick(self.f, list, at, register + 2)
    local made = names and list[call + 1]

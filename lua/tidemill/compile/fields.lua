@@ -9,15 +9,22 @@ local operators = require "tidemill.api.operators"
 
 local M = {}
 
+--- The functions of the script that a node calls. `seen` and `list` are as for bytecode.reach.
+function M.functions_of_node(node, seen, list)
+   seen, list = seen or {}, list or {}
+   local acc = node.acc or {}
+   for _, f in pairs { node.fn, acc.init, acc.add, acc.merge, acc.result } do
+      bytecode.reach(f, seen, list)
+   end
+   for _, f in ipairs(node.other_fns or {}) do bytecode.reach(f, seen, list) end
+   return list
+end
+
 --- The functions of the script that run for records, and not for batches.
 function M.functions_of(job)
    local list, seen = {}, {}
    for _, node in ipairs(job.nodes) do
-      local acc = node.acc or {}
-      for _, f in pairs { node.fn, acc.init, acc.add, acc.merge, acc.result } do
-         if not node.gets_batches then bytecode.reach(f, seen, list) end
-      end
-      for _, f in ipairs(node.other_fns or {}) do bytecode.reach(f, seen, list) end
+      if not node.gets_batches then M.functions_of_node(node, seen, list) end
    end
    return list
 end
@@ -69,16 +76,19 @@ function M.read_by(f)
    return found
 end
 
+--- Add the fields that an operator or an aggregate reads to a set.
+local function add_read(names, reader)
+   if type(reader.field) == "string" then names[reader.field] = true end
+   for _, field in ipairs(not reader.gets_batches and M.read_by(reader.fn) or {}) do
+      names[field.name] = true
+   end
+end
+
 --- The fields that the operators after a source read of its records.
 function M.read_of(job, source)
    local names = {}
    for _, node in ipairs(job.nodes) do
-      if M.source_of(node) == source then
-         if type(node.field) == "string" then names[node.field] = true end
-         for _, field in ipairs(not node.gets_batches and M.read_by(node.fn) or {}) do
-            names[field.name] = true
-         end
-      end
+      if M.source_of(node) == source then add_read(names, node) end
    end
    return collections.sorted_keys(names)
 end
@@ -110,12 +120,7 @@ end
 function M.aggregated(job)
    local names = {}
    for _, node in ipairs(job.nodes) do
-      for _, part in ipairs(node.parts or {}) do
-         if part.field then names[part.field] = true end
-         for _, field in ipairs(M.read_by(part.fn)) do
-            names[field.name] = true
-         end
-      end
+      for _, part in ipairs(node.parts or {}) do add_read(names, part) end
    end
    return collections.sorted_keys(names)
 end

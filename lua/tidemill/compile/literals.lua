@@ -18,12 +18,9 @@ local function is_literal_call(f, list, i)
       and argument.op == "KSTR" and CALLS[call.op] and call.a == field.a
 end
 
-local function check_function(f)
-   local list = bytecode.instructions(f)
+local function check_function(list, f)
    for i, ins in ipairs(list) do
-      if ins.op == "FNEW" then
-         check_function(ins.constant)
-      elseif is_literal_call(f, list, i) then
+      if is_literal_call(f, list, i) then
          local ok, err = pcall(MAKERS[list[i + 1].constant], list[i + 2].constant)
          if not ok then
             error(("%s:%d: %s"):format(ins.path, ins.line, err:match("mill%.%l+: .*")), 0)
@@ -35,7 +32,7 @@ end
 --- Raise an error for the first wrong pattern or network. The text must compile.
 function M.check(text, path)
    if text:find("mill.regex", 1, true) or text:find("mill.network", 1, true) then
-      check_function(assert(loadstring(text, "@" .. path)))
+      bytecode.each_function(assert(loadstring(text, "@" .. path)), check_function)
    end
 end
 

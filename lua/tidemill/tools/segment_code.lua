@@ -1,17 +1,8 @@
 --- The functions of the script that a segment calls, and the marks that LuaJIT has left in them.
 local bytecode = require "tidemill.analysis.bytecode"
+local fields = require "tidemill.compile.fields"
 
 local M = {}
-
---- The functions of a node that run for records.
-function M.functions_of(node)
-   local list, seen, acc = {}, {}, node.acc or {}
-   for _, f in pairs { node.fn, acc.init, acc.add, acc.merge, acc.result } do
-      bytecode.reach(f, seen, list)
-   end
-   for _, f in ipairs(node.other_fns or {}) do bytecode.reach(f, seen, list) end
-   return list
-end
 
 --- The nodes whose work a segment does: its operators, the stage before them, and where it ends.
 function M.nodes_of(plan, segment)
@@ -35,7 +26,7 @@ end
 --- with their inner loops, and may never get to the segment's.
 function M.has_pieces(plan, segment)
    for _, node in ipairs(M.nodes_of(plan, segment)) do
-      for _, f in ipairs(M.functions_of(node)) do
+      for _, f in ipairs(fields.functions_of_node(node)) do
          if has_trace(f) then return true end
       end
    end

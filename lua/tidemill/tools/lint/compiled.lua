@@ -1,6 +1,7 @@
 --- Tells what LuaJIT made of the loops of a running job, for `tidemill stats`. It reads the loops'
 --- bytecode, in which LuaJIT leaves marks; nothing is noted while they run.
 local bytecode = require "tidemill.analysis.bytecode"
+local fields = require "tidemill.compile.fields"
 local jutil = require "jit.util"
 local functions = require "tidemill.tools.lint.functions"
 local segment_code = require "tidemill.tools.segment_code"
@@ -31,7 +32,7 @@ local function find_reason(node)
    local function report(_, place, text)
       reason = reason or ("%s:%d: %s"):format(place.path, place.line, text)
    end
-   functions.patterns({ functions = segment_code.functions_of(node) }, report)
+   functions.patterns({ functions = fields.functions_of_node(node) }, report)
    return reason
 end
 

@@ -18,10 +18,7 @@ local function is_store(ins) return ins.op:find("^TSET") ~= nil end
 
 --- Whether a function may have made a copy of the record, or of what holds it.
 local function may_copy(f)
-   for _, ins in ipairs(bytecode.instructions(f)) do
-      if ins.constant == "copy" or ins.constant == "merge" then return true end
-   end
-   return false
+   return bytecode.has_constant(f, "copy") or bytecode.has_constant(f, "merge")
 end
 
 --- Whether a later call will see a kept record. A variable may only pass it to another function.

@@ -17,21 +17,14 @@ function M:has(pattern)
    return false
 end
 
-local function add_inner(f, list)
-   for _, ins in ipairs(bytecode.instructions(f)) do
-      if ins.op == "FNEW" then
-         list[#list + 1] = ins.constant
-         add_inner(ins.constant, list)
-      end
-   end
-   return list
-end
-
 --- Return the functions of a file, each before its inner functions.
 function M:functions(path)
    if not self.inner[path] then
       local chunk = load(shares.text_of(self.texts, path) or "", "@" .. path, "t")
-      self.inner[path] = chunk and add_inner(chunk, {}) or {}
+      local list = {}
+      local function add(_, f) list[#list + 1] = f ~= chunk and f or nil end
+      if chunk then bytecode.each_function(chunk, add) end
+      self.inner[path] = list
    end
    return self.inner[path]
 end
