@@ -13,15 +13,17 @@ local PREFIX = "file:" -- stored for ever
 ---@return string? file nil for a module in Lua
 function M.file_of(name) return name:match("^" .. PREFIX .. "(.*)") end
 
---- The modules of a script that are Lua, by name.
+--- The script, and then those of its modules that are Lua, sorted by path.
 ---@param spec table see compile/script.lua
----@return table<string, {text: string, path: string}>
-function M.lua_modules(spec)
-   local found = {}
+---@return {text: string, path: string}[]
+function M.lua_files(spec)
+   local files = {}
    for name, module in pairs(spec.modules or {}) do
-      if not M.file_of(name) then found[name] = module end
+      if not M.file_of(name) then files[#files + 1] = module end
    end
-   return found
+   table.sort(files, function(a, b) return a.path < b.path end)
+   table.insert(files, 1, spec)
+   return files
 end
 
 --- Read a file, unless the script has it already.

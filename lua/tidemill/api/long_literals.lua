@@ -59,11 +59,8 @@ end
 
 --- Apply M.find to a script and its modules, for warnings. @return table list of texts
 function M.warnings(spec)
-   local files, list = {}, {}
-   for _, module in pairs(attachments.lua_modules(spec)) do files[#files + 1] = module end
-   table.sort(files, function(a, b) return a.path < b.path end)
-   table.insert(files, 1, spec)
-   for _, file in ipairs(files) do
+   local list = {}
+   for _, file in ipairs(attachments.lua_files(spec)) do
       for _, one in ipairs(M.find(file.text)) do
          list[#list + 1] = ("%s:%d: %s"):format(file.path, one.line, one.text)
       end

@@ -196,10 +196,7 @@ function M.load(spec)
    local ok, job = run_alike(spec, setfenv(chunk, env))
    if not ok then error(explain_failure(spec, job), 0) end
    wholes.watch_quotients(quotients.check)
-   literals.check(spec.text, spec.path)
-   for _, module in pairs(attachments.lua_modules(spec)) do
-      literals.check(module.text, module.path)
-   end
+   for _, file in ipairs(attachments.lua_files(spec)) do literals.check(file.text, file.path) end
    if not job_module.is_job(job) then
       error(("%s: the script must end with `return job`; it returned %s"):format(spec.path,
          job == nil and "nothing" or "a " .. type(job)), 0)
@@ -222,9 +219,9 @@ end
 --- Headers are slow to unpack, and only mill.origin() shows them. So sources of messages and
 --- webhooks leave them out if no code of the script can have that name.
 local function ask_for_headers(made, spec)
-   local may_read = spec.text:find("origin", 1, true) ~= nil or spec.allowed.require == true
-   for _, module in pairs(attachments.lua_modules(spec)) do
-      may_read = may_read or module.text:find("origin", 1, true) ~= nil
+   local may_read = spec.allowed.require == true
+   for _, text in ipairs(made.texts) do
+      may_read = may_read or text:find("origin", 1, true) ~= nil
    end
    for _, source in ipairs(made.sources) do
       local node = source.node
@@ -255,10 +252,8 @@ function M.plan(spec)
    made.job, made.tables, made.is_tested = job, spec.tables, spec.is_tested
    made.is_offline, made.answers = spec.is_offline, spec.answers
    made.is_question = steps.is_question(spec.steps)
-   made.texts = { spec.text }
-   for _, module in pairs(attachments.lua_modules(spec)) do
-      table.insert(made.texts, module.text)
-   end
+   made.texts = {}
+   for i, file in ipairs(attachments.lua_files(spec)) do made.texts[i] = file.text end
    shifted_keys.check(made)
    check_allowed(made, spec.allowed)
    ask_for_headers(made, spec)

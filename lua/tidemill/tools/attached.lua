@@ -1,6 +1,7 @@
 --- The prompt of `tidemill attach`. It offers all of `tidemill repl` with the running script, and
 --- functions that inspect the job and its past, or change its script. The prompt's Lua runs in this
 --- process; the job only answers requests, so typed code cannot harm the job.
+local command_script = require "tidemill.tools.command_script"
 local editions = require "tidemill.api.editions"
 local edits = require "tidemill.tools.attached.edits"
 local engine = require "tidemill.engine"
@@ -87,11 +88,7 @@ local function make_functions(data)
    function f.explain()
       local now, err = engine.ask(data, "history", { number = 1 })
       if not now then error(err, 0) end
-      local allow = {}
-      for _, name in ipairs(now.allow or {}) do allow[name] = true end
-      print_answer(require("tidemill.tools.explain").show, { path = now.path, text = now.text,
-         modules = now.modules, args = now.set or {}, overrides = now.option or {}, allow = allow,
-         time_ms = os.time() * 1000 })
+      print_answer(require("tidemill.tools.explain").show, command_script.stored_spec(now))
    end
    function f.reload(script) print_answer(reload.main, { data = data }, { script = script }) end
    function f.undo(number)
@@ -269,9 +266,7 @@ end
 ---@param run_unsafe boolean?
 ---@return table spec
 local function spec_of(version, run_unsafe)
-   local spec = { path = version.path, text = version.text, modules = version.modules,
-      args = version.set or {}, overrides = version.option or {}, allow = {} }
-   for _, name in ipairs(version.allow or {}) do spec.allow[name] = true end
+   local spec = command_script.stored_spec(version)
    forked.adapt(spec, { is_again = true, has_consent = run_unsafe }, { time_ms = version.time })
    return spec
 end

@@ -1,4 +1,5 @@
 --- The script that a command line names: its spec for launch.lua, and its job's data directory.
+local collections = require "tidemill.values.collections"
 local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
 
@@ -33,14 +34,22 @@ local function make_spec(options, known_text)
       text, err = launch.read_file(options.script)
       if not text then return nil, err end
    end
-   local allow = {}
-   for _, name in ipairs(options.allow) do allow[name] = true end
+   local allow = collections.set_of(options.allow)
    return {
       path = options.script, text = text, args = args, overrides = overrides, allow = allow,
       time_ms = options.clock_start or options.clock == "virtual" and 0 or os.time() * 1000,
    }
 end
 M.make_spec = make_spec
+
+--- Make the spec of a stored version, as a job answers `history`.
+---@param version table
+---@return table spec
+function M.stored_spec(version)
+   return { path = version.path, text = version.text, modules = version.modules,
+      args = version.set or {}, overrides = version.option or {},
+      allow = collections.set_of(version.allow or {}), time_ms = os.time() * 1000 }
+end
 
 --- The data directory of a script's job. @return string? data, string? err, integer? exit code
 local function data_of_script(options)

@@ -18,6 +18,18 @@ local M = {}
 
 local ENOENT, ENOTDIR = 2, 20
 
+--- Write a whole file.
+---@param mode string? of io.open
+---@return string? err, boolean? was_opened: the file may have a part of the text
+function M.write_file(path, text, mode)
+   local file, err = io.open(path, mode or "wb")
+   if not file then return err end
+   local _, unwritten = file:write(text)
+   local _, unclosed = file:close()
+   err = unwritten or unclosed
+   return err and ("%s: %s"):format(path, err), true
+end
+
 --- Read a whole script.
 ---@param is_binary boolean? its bytes stay as they are
 ---@return string? text, string? err, boolean? is_unreadable: the file may exist nevertheless

@@ -47,12 +47,10 @@ end
 --- texts = {[path] = text}, chunks = {[path] = function}, place_of = function(node) -> {path=,
 --- line=}}. With `is_strict`, the findings will be refusals, so a rule reports only sure ones
 local function describe(spec, plan)
-   local script, paths = { texts = { [spec.path] = spec.text }, chunks = {} }, {}
+   local script, paths = { texts = {}, chunks = {} }, {}
    script.env, script.plan, script.job = spec.env, plan, plan.job
    script.functions = fields.functions_of(script.job)
-   for _, module in pairs(attachments.lua_modules(spec)) do
-      script.texts[module.path] = module.text
-   end
+   for _, file in ipairs(attachments.lua_files(spec)) do script.texts[file.path] = file.text end
    for path, text in pairs(script.texts) do
       script.chunks[path] = loadstring(text, "@" .. path)
       paths[shorten(path)] = path

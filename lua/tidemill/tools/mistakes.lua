@@ -235,7 +235,7 @@ end
 ---@param spec table
 ---@return tidemill.Mistake[]
 function M.find(plan, spec)
-   local list, files = {}, {}
+   local list = {}
    add_ignored(plan.job, list)
    check_times(plan, list)
    M.find_unknown_functions(plan.job, function(place, text)
@@ -254,10 +254,7 @@ function M.find(plan, spec)
       check_loop(source.node, plan, list)
    end
    for _, output in ipairs(plan.outputs) do check_folder(output.node, list) end
-   for _, module in pairs(attachments.lua_modules(spec)) do files[#files + 1] = module end
-   table.sort(files, function(a, b) return a.path < b.path end)
-   check_regexes(spec, list)
-   for _, file in ipairs(files) do check_regexes(file, list) end
+   for _, file in ipairs(attachments.lua_files(spec)) do check_regexes(file, list) end
    return list
 end
 
@@ -267,9 +264,8 @@ end
 ---@return tidemill.Mistake[]
 function M.find_all(plan, spec)
    local list = M.find(plan, spec)
-   add_text(list, script_text.full_width_message(spec.text, spec.path), "T118")
-   for _, module in pairs(attachments.lua_modules(spec)) do
-      add_text(list, script_text.full_width_message(module.text, module.path), "T118")
+   for _, file in ipairs(attachments.lua_files(spec)) do
+      add_text(list, script_text.full_width_message(file.text, file.path), "T118")
    end
    for _, node in ipairs(plan.job.nodes) do
       for _, part in ipairs(node.parts or {}) do

@@ -1,5 +1,7 @@
 --- `tidemill cluster`, and what `tidemill backup` needs of a cluster. They load the job's script,
 --- because only that knows the brokers and their secrets.
+local collections = require "tidemill.values.collections"
+local command_script = require "tidemill.tools.command_script"
 local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
 
@@ -26,11 +28,7 @@ local function read_stored(data)
       return nil, data .. " has committed no batch, so it has no state to give", 3
    end
    if not version then return nil, err, code end
-   local allow = {}
-   for _, name in ipairs(version.allow or {}) do allow[name] = true end
-   return { path = version.path, text = version.text, modules = version.modules,
-      args = version.set or {}, overrides = version.option or {}, allow = allow,
-      time_ms = os.time() * 1000 }
+   return command_script.stored_spec(version)
 end
 
 --- Replace a spec's stored text with the file's, and add the values of --set.
@@ -38,12 +36,9 @@ end
 ---@param options table
 ---@return string? err
 local function read_file(spec, options)
-   for _, word in ipairs(options.set) do
-      local name, value = word:match("^([^=]+)=(.*)$")
-      if not name then return ("--set %s: write NAME=VALUE"):format(word) end
-      spec.args[name] = value
-   end
-   local err
+   local args, err = command_script.pairs_of(options.set, "--set")
+   if not args then return err end
+   spec.args = collections.merged(spec.args, args)
    spec.path, spec.modules = options.script or finding.script_of(options.data, spec.path), nil
    spec.text, err = require("tidemill.tools.launch").read_file(spec.path)
    return err

@@ -54,13 +54,8 @@ local function write(path, text, made)
          made[folder] = true
       end
    end
-   local file, err = io.open(path, "wb")
-   if not file then return nil, err end
-   local ok
-   ok, err = file:write(text)
-   local closed, close_err = file:close()
-   if not (ok and closed) then return nil, ("%s: %s"):format(path, err or close_err) end
-   return true
+   local err = require("tidemill.tools.launch").write_file(path, text)
+   return not err or nil, err
 end
 
 ---@param files table<string, string> texts by path

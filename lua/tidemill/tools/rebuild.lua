@@ -66,10 +66,8 @@ end
 ---@param options table
 ---@return integer exit code, string? message
 function M.from_file(options)
-   local file, err = io.open(options.plan, "rb")
-   if not file then return 2, err end
-   local plan = file:read("*a")
-   file:close()
+   local plan, err = require("tidemill.tools.launch").read_file(options.plan, true)
+   if not plan then return 2, err end
    return M.reload(options, plan)
 end
 

@@ -79,12 +79,8 @@ local function write_file(path, text, replaces)
    if is_known and not replaces then
       error(("%s exists; save(%q, true) replaces it"):format(path, path), 0)
    end
-   local file, err = io.open(path, "wb")
-   if not file then error(err, 0) end
-   local ok
-   ok, err = file:write(text)
-   if ok then ok, err = file:close() end
-   if not ok then error(("%s: %s"):format(path, err), 0) end
+   local err = require("tidemill.tools.launch").write_file(path, text)
+   if err then error(err, 0) end
 end
 
 --- The spec of a script without its end, ready to be planned.

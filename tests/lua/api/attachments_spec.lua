@@ -13,5 +13,5 @@ it("a file is kept among the modules, under one name for any folder", function()
    spec.read_file = nil
    assert.equal("of jobs/a.desc", attachments.read(spec, "jobs/a.desc"))
    assert.is_nil(attachments.read(spec, "c.desc"))
-   assert.same({ rules = { text = "" } }, attachments.lua_modules(spec))
+   assert.same({ spec, { text = "" } }, attachments.lua_files(spec))
 end)

@@ -1,5 +1,6 @@
 --- The temporary folder of a case: files/ has the case's files, and data/ is the data directory.
 local engine = require "tidemill.engine"
+local launch = require "tidemill.tools.launch"
 
 local M = {}
 
@@ -29,11 +30,7 @@ function M.write(root, name, bytes, appends)
       above = above .. part
       engine.make_folder(above) -- it may be there; io.open reports other failures
    end
-   local file, err = io.open(root .. "/files/" .. name, appends and "ab" or "wb")
-   if not file then return err end
-   local _, unwritten = file:write(bytes)
-   local _, unclosed = file:close()
-   return unwritten or unclosed
+   return (launch.write_file(root .. "/files/" .. name, bytes, appends and "ab" or "wb"))
 end
 
 --- Call a function with a new folder, and remove the folder however the function ends.

@@ -338,13 +338,9 @@ end
 
 --- @return string? err
 function M.write_file(path, text, mode)
-   local file, err = io.open(path, mode or "wb")
-   if not file then return err end
-   local is_written, why = file:write(text)
-   local is_closed, why_not_closed = file:close()
-   if is_written and is_closed then return nil end
-   os.remove(path)
-   return ("%s: %s"):format(path, why or why_not_closed)
+   local err, was_opened = launch_module.write_file(path, text, mode)
+   if err and was_opened then os.remove(path) end
+   return err
 end
 
 ---@param key string as it was typed
