@@ -77,7 +77,7 @@ local function skip(text, at)
    while to < #text and not text:find("^[" .. quote .. "\r\n]", to) do
       to = to + (text:sub(to, to) == "\\" and 2 or 1)
    end
-   return to
+   return math.min(to, #text)
 end
 M.skip = skip
 

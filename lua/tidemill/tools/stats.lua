@@ -8,18 +8,14 @@ local count, duration, size = printing.count, printing.duration, printing.size
 
 local M = {}
 
---- Make a command that asks the job and prints its answer. @param print_all function(answer)
-local function command(method, print_all)
-   return function(options)
-      local answer, err, code = overview.ask(options.data, method)
-      if not answer then return code, err end
-      if options.json then printing.json(answer) else print_all(answer) end
-      return 0
-   end
-end
-
 --- Zeros would hide the figures that matter.
 local function unless_zero(number) return number == 0 and "-" or count(number) end
+
+--- Print a count that is usually zero, or that an older program does not send.
+local function print_count(subject, number, what)
+   if (number or 0) <= 0 then return end
+   printing.line(("%s%s: %s"):format(subject and subject .. ": " or "", what, count(number)))
+end
 
 local COUNTERS = { "in", "out", "filtered", "dead", "skipped", "late" }
 
@@ -79,16 +75,6 @@ local function print_dropped_matches(operators)
          printing.line(("%s: %s dropped at a limit; the log names a key, and what to do")
             :format(printing.step(o), o.dropped_matches == 1 and "1 open match was"
                or count(o.dropped_matches) .. " open matches were"))
-      end
-   end
-end
-
----@param operators table[]
-local function print_untimely(operators)
-   for _, o in ipairs(operators) do
-      if (o.untimely or 0) > 0 then
-         printing.line(("%s: records whose result depends on when they were read: %s")
-            :format(printing.step(o), count(o.untimely)))
       end
    end
 end
@@ -189,25 +175,8 @@ local function print_lost(s)
       printing.line(("%s: lost connections: %s; lost sessions: %s"):format(s.source,
          count(s.lost_connections), count(s.lost_sessions)))
    end
-   if (s.refused_filters or 0) > 0 then
-      printing.line(("%s: filters that the broker refuses: %s"):format(s.source,
-         count(s.refused_filters)))
-   end
-   if (s.doubtful_payloads or 0) > 0 then
-      printing.line(("%s: payloads that may need an option (see the log): %s"):format(s.source,
-         count(s.doubtful_payloads)))
-   end
-end
-
----@param s table a source
-local function print_left_out(s)
-   if (s.non_finite or 0) > 0 then
-      printing.line(("%s: records with NaN or Infinity: %s"):format(s.source, count(s.non_finite)))
-   end
-   if (s.unknown_fields or 0) > 0 then
-      printing.line(("%s: records with unknown fields: %s"):format(s.source,
-         count(s.unknown_fields)))
-   end
+   print_count(s.source, s.refused_filters, "filters that the broker refuses")
+   print_count(s.source, s.doubtful_payloads, "payloads that may need an option (see the log)")
 end
 
 ---@param figures table[]? those of single connectors
@@ -222,21 +191,13 @@ end
 local function print_sources(sources)
    for _, s in ipairs(sources) do
       if s.lag then print_lag(s) else print_unread(s) end
-      if (s.misencoded or 0) > 0 then
-         printing.line(("%s: records in a wrong encoding: %s"):format(s.source,
-            count(s.misencoded)))
-      end
-      if (s.guessed_times or 0) > 0 then
-         printing.line(("%s: times that were guessed: %s"):format(s.source, count(s.guessed_times)))
-      end
-      print_left_out(s)
+      print_count(s.source, s.misencoded, "records in a wrong encoding")
+      print_count(s.source, s.guessed_times, "times that were guessed")
+      print_count(s.source, s.non_finite, "records with NaN or Infinity")
+      print_count(s.source, s.unknown_fields, "records with unknown fields")
       print_lost(s)
-      if (s.refused or 0) > 0 then
-         printing.line(("%s: times that input was refused: %s"):format(s.source, count(s.refused)))
-      end
-      if (s.stray or 0) > 0 then
-         printing.line(("%s: records without a beginning: %s"):format(s.source, count(s.stray)))
-      end
+      print_count(s.source, s.refused, "times that input was refused")
+      print_count(s.source, s.stray, "records without a beginning")
    end
 end
 
@@ -287,39 +248,26 @@ local function print_retries(answer)
    end
 end
 
-local function print_rejoins(answer)
-   if (answer.rejoins or 0) > 0 then
-      printing.line("times that the instance has rejoined its group: " .. count(answer.rejoins))
-   end
-end
-
 local function print_clock(answer)
    if answer.manual_clock then
       printing.line(("the clock is manual, and stands at %s until `tidemill advance`")
          :format(printing.time(answer.manual_clock)))
    end
-   if (answer.clock_jumps or 0) > 0 then
-      printing.line(("jumps of the machine's clock: %s"):format(count(answer.clock_jumps)))
-   end
+   print_count(nil, answer.clock_jumps, "jumps of the machine's clock")
 end
 
 ---@param tables table[]?
 local function print_tables(tables)
    for _, t in ipairs(tables or {}) do
-      if t.misencoded > 0 then
-         printing.line(("%s: lines in a wrong encoding: %s"):format(t.table, count(t.misencoded)))
-      end
-      if (t.left_out or 0) > 0 then
-         printing.line(("%s: rows left out, because their key repeats: %s"):format(t.table,
-            count(t.left_out)))
-      end
+      print_count(t.table, t.misencoded, "lines in a wrong encoding")
+      print_count(t.table, t.left_out, "rows left out, because their key repeats")
    end
 end
 
 local function print_stats(answer)
    printing.line(describe_batch(answer))
    print_clock(answer)
-   print_rejoins(answer)
+   print_count(nil, answer.rejoins, "times that the instance has rejoined its group")
    print_past(answer.past)
    for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
    print_sources(answer.sources)
@@ -336,7 +284,10 @@ local function print_stats(answer)
    end
    for _, room in ipairs(rooms.code "stats") do room.print_stats(printing, answer.operators) end
    print_dropped_matches(answer.operators)
-   print_untimely(answer.operators)
+   for _, o in ipairs(answer.operators) do
+      print_count(printing.step(o), o.untimely,
+         "records whose result depends on when they were read")
+   end
    print_corrections(answer.operators)
    print_lookups(answer.lookups or {})
    print_retries(answer)
@@ -367,6 +318,11 @@ function M.print(answer)
    print_stats(answer)
 end
 
-M.stats = command("stats", M.print)
+function M.stats(options)
+   local answer, err, code = overview.ask(options.data, "stats")
+   if not answer then return code, err end
+   if options.json then printing.json(answer) else M.print(answer) end
+   return 0
+end
 
 return M

@@ -1,5 +1,6 @@
 --- The tokens of a Lua text, which may be unfinished or invalid.
 local collections = require "tidemill.values.collections"
+local script_text = require "tidemill.api.script_text"
 
 local M = {}
 
@@ -9,38 +10,17 @@ local CLOSES = collections.set_of "end until ) } ]"
 local PAIRS = {} -- operators of two characters
 for word in ("== ~= <= >= ->"):gmatch("%S+") do PAIRS[word] = word end
 
---- Where a long bracket ends that begins at a place; the end of the text if it is not closed.
-local function long_end(text, at)
-   local level = text:match("^%[(=*)%[", at)
-   if not level then return nil end
-   local _, to = text:find("]" .. level .. "]", at, true)
-   return to or #text
-end
-
---- Where a quoted string ends: with its quote, or with its line.
-local function quoted_end(text, at)
-   local quote, to = text:sub(at, at), at + 1
-   while to <= #text do
-      local c = text:sub(to, to)
-      if c == quote or c == "\n" then return to end
-      to = to + (c == "\\" and 2 or 1)
-   end
-   return #text
-end
-
 --- @return string kind, integer to: the last byte of the token that begins at a place
 local function read_token(text, at)
    local two, c = text:sub(at, at + 1), text:sub(at, at)
    if two == "--" then
-      return "comment", long_end(text, at + 2) or (text:find("\n", at, true) or #text + 1) - 1
+      return "comment", script_text.skip(text, at)
    elseif c:find("[%a_\128-\255]") then
       return "name", select(2, text:find("^[%w_\128-\255]+", at))
    elseif c:find("%d") or two:find("^%.%d") then
       return "number", select(2, text:find("^[%w.]+", at))
-   elseif c == '"' or c == "'" then
-      return "string", quoted_end(text, at)
    end
-   local to = long_end(text, at)
+   local to = script_text.skip(text, at)
    if to then return "string", to end
    local operator = text:match("^%.%.%.?", at) or PAIRS[two] or c
    return "operator", at + #operator - 1
