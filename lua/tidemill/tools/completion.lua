@@ -16,11 +16,8 @@ local tokens = require "tidemill.tools.tokens"
 
 local M = {}
 
-local KEYWORDS = {}
-for word in ("and do else elseif end false for function if in local nil not or repeat return then "
-   .. "true until while"):gmatch("%a+") do
-   KEYWORDS[#KEYWORDS + 1] = word
-end
+local KEYWORDS = collections.matches("and do else elseif end false for function if in local nil \z
+   not or repeat return then true until while", "%a+")
 
 --- Return the index of the bracket that the token at i closes.
 local function opening_of(list, i)

@@ -47,6 +47,19 @@ function M.enter(folder)
    return is_entered
 end
 
+--- Call a function in a job's working folder.
+---@param folder string? nil: stay here
+---@param f function
+---@return any, any
+function M.in_folder(folder, f, ...)
+   local here = folder and engine.real_path(".")
+   if not (here and engine.change_folder(folder)) then return f(...) end
+   local ok, result, other = pcall(f, ...)
+   engine.change_folder(here)
+   if not ok then error(result, 0) end
+   return result, other
+end
+
 --- @return string a path that does not depend on the working folder; links in it stay
 function M.absolute(path)
    local here = not path:find("^/") and engine.real_path(".")

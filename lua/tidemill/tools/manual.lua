@@ -1,5 +1,6 @@
 --- What `tidemill help NAME` and `?NAME` at a prompt say of a method, an option or a field, from
 --- the declarations (api/rooms.lua).
+local collections = require "tidemill.values.collections"
 local counterparts = require "tidemill.api.counterparts"
 local declared = require "tidemill.tools.declared"
 local rooms = require "tidemill.api.rooms"
@@ -214,12 +215,11 @@ end
 --- Return all names that the manual explains, sorted.
 ---@return string[]
 function M.names()
-   local set, names = { editions = true }, {}
+   local set = { editions = true }
    for name in pairs(OF_THE_PROMPT) do set[name] = true end
    for _, method in ipairs(declared.methods()) do set[method.name] = true end
    each_option(function(name) set[name] = true end)
-   for name in declared.sorted(set) do names[#names + 1] = name end
-   return names
+   return collections.sorted_keys(set)
 end
 
 --- Whether a text such as "map", ":map", "mill.sum" or "mill.json" asks for a method.

@@ -10,6 +10,7 @@ local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
 local file_finder = require "tidemill.tools.playground.files"
+local finding = require "tidemill.tools.finding"
 local job = require "tidemill.api.job"
 local job_answers = require "tidemill.tools.job_answers"
 local launch_module = require "tidemill.tools.launch"
@@ -186,7 +187,7 @@ function M.new(given, jit_off, allow, attached, edition)
       line = count_line_ends(begin) + 3, given_workers = given_workers,
       answers = attached and attached.answers or job_answers.new(),
    }, Playground)
-   runs.in_folder(self, load_script, self, spec)
+   finding.in_folder(self.folder, load_script, self, spec)
    self.session, self.first_line = session.new(self.env, self.answers), self.line
    self.node_count = #self.job.nodes
    session_commands.add(self)

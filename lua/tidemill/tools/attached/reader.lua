@@ -2,6 +2,7 @@
 --- (docs/internals/attach.md). All come from one snapshot until `release` is called.
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
+local finding = require "tidemill.tools.finding"
 local launch_module = require "tidemill.tools.launch"
 local printing = require "tidemill.tools.printing"
 local steps = require "tidemill.compile.steps"
@@ -100,15 +101,6 @@ local function open_snapshot(self)
    must(try_snapshot(self))
 end
 
-local function in_job_folder(self, f, ...)
-   local here = self.folder and engine.real_path(".")
-   local has_moved = here and engine.change_folder(self.folder)
-   local ok, result, other = pcall(f, ...)
-   if has_moved then engine.change_folder(here) end
-   if not ok then error(result, 0) end
-   return result, other
-end
-
 --- Load the script of the snapshot's batch, which need not be the prompt's.
 ---@param step string? as compile/steps.lua takes it
 local function load_script(self, step)
@@ -193,7 +185,8 @@ function Reader:state(name, has_details)
    open_snapshot(self)
    local files, folder = must(engine.rows_folder(self.data))
    local found = { folder = folder }
-   local ok, counts, own = pcall(in_job_folder, self, write_state, self, name, has_details, found)
+   local ok, counts, own = pcall(finding.in_folder, self.folder, write_state, self, name,
+      has_details, found)
    if not ok then
       files:close()
       error(counts, 0)

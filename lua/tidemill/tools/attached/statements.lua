@@ -9,11 +9,7 @@ local M = {}
 ---@param first integer the token after the function's name
 ---@return integer?
 local function end_of_call(list, first)
-   local opening = list[first]
-   if opening and opening.kind == "string" then return first end
-   for i = first, opening and opening.text == "(" and #list or 0 do
-      if list[i].after < opening.after then return i end
-   end
+   return (list[first] or {}).text ~= "{" and tokens.end_of_arguments(list, first) or nil
 end
 
 --- Whether a text is one call of a function, and nothing else.

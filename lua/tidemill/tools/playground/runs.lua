@@ -1,8 +1,10 @@
 --- Runs the script of a session, and chooses how much of the input a batch reads.
 local base64 = require("tidemill.api.text").base64
+local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
+local finding = require "tidemill.tools.finding"
 local launch_module = require "tidemill.tools.launch"
 local mistakes = require "tidemill.tools.mistakes"
 local questions = require "tidemill.api.questions"
@@ -14,28 +16,13 @@ local M = {}
 
 local HEAD_BATCHES = { sample.COLLECTED_BATCH, "32MiB" } -- that a `take` tries before all input
 
---- Call a function in the script's working folder.
----@param world table
----@param f function
----@return any
-function M.in_folder(world, f, ...)
-   local here = world.folder and engine.real_path(".")
-   if not (here and engine.change_folder(world.folder)) then return f(...) end
-   local ok, result = pcall(f, ...)
-   engine.change_folder(here)
-   if not ok then error(result, 0) end
-   return result
-end
-
 --- A batch of all input gets all cores, unless the command line sets `workers`.
 ---@param world table
 ---@param text string
 ---@param batch_bytes string?
 ---@return table prepared {launch =, plan =, spec =}
 local function prepare(world, text, batch_bytes)
-   local spec, overrides = {}, {}
-   for name, value in pairs(world.spec) do spec[name] = value end
-   for name, value in pairs(spec.overrides) do overrides[name] = value end
+   local spec, overrides = collections.merged(world.spec), collections.merged(world.spec.overrides)
    overrides.batch_bytes = batch_bytes or overrides.batch_bytes
    if batch_bytes == sample.WHOLE_BATCH then overrides.workers = world.given_workers end
    spec.text, spec.overrides, spec.fingerprint, spec.is_running = text, overrides, nil, nil
@@ -115,7 +102,9 @@ end
 ---@param text string
 ---@param wanted SampleWish?
 ---@return table found of sample.take
-function M.script(world, text, wanted) return M.in_folder(world, run, world, text, wanted or {}) end
+function M.script(world, text, wanted)
+   return finding.in_folder(world.folder, run, world, text, wanted or {})
+end
 
 --- Print each warning once, and without its line: nobody sees the script of a session.
 ---@param world table
