@@ -22,7 +22,7 @@ local COPIES_MAX = 1e5 -- members; the further ones are only counted
 local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 
 --- A table, a variable or a coroutine, with what it held at the start.
----@class tidemill.Place
+---@class tidemill.Watched
 ---@field read fun(): table gives what it holds now
 ---@field text string|false the warning; false if it is known to change
 ---@field label string of the operator that reaches it
@@ -31,7 +31,7 @@ local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 ---@field metatable table?
 
 ---@class tidemill.Watch
----@field places tidemill.Place[]
+---@field places tidemill.Watched[]
 ---@field seen table<any, true> the values, and the ids of variables, that need no further place
 ---@field reported table<any, true> the tables, and the ids of variables, that are known to change
 ---@field copies number of members, in all places
@@ -172,7 +172,7 @@ end
 
 ---@param plan table
 ---@param summary_of fun(f: any): tidemill.Summary
----@return tidemill.Place[] places with those that lead to others, and have no warning
+---@return tidemill.Watched[] places with those that lead to others, and have no warning
 local function find_places(plan, summary_of)
    local self = setmetatable({ places = {}, seen = {}, reported = {}, copies = 0 }, Watch)
    local uses = {}
@@ -193,7 +193,7 @@ local function find_places(plan, summary_of)
    return self.places
 end
 
----@param place tidemill.Place
+---@param place tidemill.Watched
 ---@return boolean
 local function has_changed(place)
    local held, count = place.read(), 0

@@ -1,6 +1,5 @@
 --- What is different when a fork loads a script (engine/change/fork/forked_script.h).
 local engine = require "tidemill.engine"
-local captured = require "tidemill.tools.lint.captured"
 local printing = require "tidemill.tools.printing"
 
 local M = {}
@@ -46,7 +45,7 @@ end
 
 --- Why a script's batches may give other rows when they run again. @return string?
 function M.doubt(plan, spec)
-   local changed = captured.warnings(plan)[1]
+   local changed = require("tidemill.tools.lint").captured_warnings(plan)[1]
    if changed then return changed end
    local name = find_outside(spec.allowed)
    if name then

@@ -7,7 +7,6 @@ local editions = require "tidemill.api.editions"
 local mistakes = require "tidemill.tools.mistakes"
 local options = require "tidemill.api.options"
 local script_text = require "tidemill.api.script_text"
-local captured = require "tidemill.tools.lint.captured"
 local description = require "tidemill.compile.description"
 local script = require "tidemill.compile.script"
 local values = require "tidemill.values.values"
@@ -140,7 +139,8 @@ function M.warnings(plan, spec)
    end
    if is_strict then return list end
    for _, mistake in ipairs(mistakes.find_all(plan, spec)) do list[#list + 1] = mistake.text end
-   for _, text in ipairs(captured.warnings(plan)) do list[#list + 1] = text end
+   local lint = require "tidemill.tools.lint"
+   for _, text in ipairs(lint.captured_warnings(plan)) do list[#list + 1] = text end
    return list
 end
 

@@ -17,6 +17,8 @@ local views = require "tidemill.tools.lint.views"
 
 local M = {}
 
+M.captured_warnings = captured.warnings
+
 local RULES = {
    functions.globals, functions.of_mill, captured.changes, functions.patterns, functions.orders,
    operators.fields, operators.unnamed, operators.reductions, operators.arrivals,
