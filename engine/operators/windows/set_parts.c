@@ -27,86 +27,67 @@ int set_parts_each(const struct stage_chunk *c, struct slice key, int64_t pane_m
     return state_each(STATE_OF(c->task), parts, fn, context, e);
 }
 
-/* Parts of one level that are being merged into a new part. */
-struct taken {
-    struct buffer values[BEFORE];
-    struct buffer adopted[BEFORE];
-    struct slice sets[BEFORE + 1];
+/* A set, and the sets of the parts that it is about to absorb. */
+struct uniting {
+    struct stage_chunk *c;
+    struct slice sets[1 + BEFORE];
     uint32_t count;
     size_t bytes;
+    struct arena arena; /* of the sets */
 };
 
-static void free_taken(struct taken *t)
+static void add_set(struct uniting *u, struct slice set)
 {
-    for (uint32_t i = 0; i < BEFORE; i++) {
-        buffer_deinit(&t->values[i]);
-        buffer_deinit(&t->adopted[i]);
-    }
+    set.data = set.size > 0 ? arena_copy(&u->arena, set.data, set.size) : "";
+    u->sets[u->count++] = set;
+    u->bytes += set.size;
 }
 
-/* Read the parts before `number` at steps of `step`. Missing parts are skipped. */
-static int read_parts(struct stage_chunk *c, const struct mill_group *g, uint32_t number,
-                      uint32_t step, struct taken *t, struct error *e)
+static int add_part(struct uniting *u, struct slice part, struct error *e)
 {
+    const struct summary_schema *form = u->c->stage->summary;
+    OWNED_BUFFER adopted = {.max = SIZE_MAX / 2};
+    struct summary s;
+    if (summary_adopt(form, &part, &adopted) != 0 || !summary_read(form, part, &s)) {
+        return shard_damaged_window(e);
+    }
+    add_set(u, s.set);
+    return 0;
+}
+
+/* Replace the sets with their union. */
+static void unite(struct uniting *u)
+{
+    struct stage_chunk *c = u->c;
+    struct uniting all = {.c = c};
+    add_set(&all,
+            element_set_unite(u->sets, u->count, c->stage->summary->width, &c->space.elements));
+    arena_deinit(&u->arena);
+    *u = all;
+}
+
+/* Unite the first set with the earlier parts that part `number` absorbs, and remove these parts.
+ * Missing parts are skipped. */
+static int take_in(struct uniting *u, const struct mill_group *g, uint32_t number, struct error *e)
+{
+    const struct state_place *at = STATE_OF(u->c->task);
+    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
     char name[sizeof(uint32_t)];
     int rc = 0;
-    for (uint32_t i = 0; i < BEFORE && rc == 0; i++) {
-        struct summary s;
-        t->values[i].max = SIZE_MAX / 2;
-        t->adopted[i].max = SIZE_MAX / 2;
-        rc = state_get(STATE_OF(c->task), part_of(g, number - (i + 1) * step, name), &t->values[i],
-                       e);
-        if (rc != 1) {
-            continue;
+    for (uint32_t step = 1; (number / step & BEFORE) == BEFORE; step <<= BASE_BITS) {
+        for (uint32_t i = 1; i <= BEFORE && rc == 0; i++) {
+            rc = state_get(at, part_of(g, number - i * step, name), &value, e);
+            rc = rc == 1 ? add_part(u, buffer_slice(&value), e) : rc;
         }
-        struct slice value = buffer_slice(&t->values[i]);
-        rc = summary_adopt(c->stage->summary, &value, &t->adopted[i]);
-        if (rc == MILL_ECORRUPT || (rc == 0 && !summary_read(c->stage->summary, value, &s))) {
-            return shard_damaged_window(e);
+        if (rc != 0 || u->bytes > PART_BYTES) {
+            return rc;
         }
-        if (rc == 0) {
-            t->sets[t->count++] = s.set;
-            t->bytes += s.set.size;
+        unite(u);
+        for (uint32_t i = 1; i <= BEFORE; i++) {
+            state_remove(at, part_of(g, number - i * step, name));
         }
     }
-    return rc;
-}
-
-/* Unite a set with the parts in `t`, and remove these parts from the store. */
-static void unite(struct stage_chunk *c, const struct mill_group *g, uint32_t number, uint32_t step,
-                  struct taken *t, struct buffer *set)
-{
-    char name[sizeof(uint32_t)];
-    OWNED_BUFFER own = *set; /* takes over the bytes of *set */
-    t->sets[t->count++] = buffer_slice(&own);
-    struct slice all =
-        element_set_unite(t->sets, t->count, c->stage->summary->width, &c->space.elements);
-    *set = (struct buffer){.max = SIZE_MAX / 2};
-    int rc = buffer_append(set, all.data, all.size);
-    check(rc == 0);
-    for (uint32_t i = 1; i <= BEFORE; i++) {
-        state_remove(STATE_OF(c->task), part_of(g, number - i * step, name));
-    }
-}
-
-/* Unite a set with the earlier parts that part `number` absorbs. @param set  in and out */
-static int take_in(struct stage_chunk *c, const struct mill_group *g, uint32_t number,
-                   struct buffer *set, struct error *e)
-{
-    int rc = 0;
-    bool fits = true;
-    uint32_t digits = number;
-    for (uint32_t step = 1; (digits & BEFORE) == BEFORE && fits && rc == 0; step <<= BASE_BITS) {
-        struct taken t = {0};
-        rc = read_parts(c, g, number, step, &t, e);
-        fits = t.bytes + set->size <= PART_BYTES;
-        if (rc == 0 && fits) {
-            unite(c, g, number, step, &t, set);
-        }
-        free_taken(&t);
-        digits >>= BASE_BITS;
-    }
-    return rc;
+    return 0;
 }
 
 /* The number of the next part is in the columns of all `distinct`, which have no other value. */
@@ -151,47 +132,33 @@ int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mil
     if (s.set.size <= SET_BYTES) {
         return 0;
     }
-    OWNED_BUFFER set = {.max = SIZE_MAX / 2};
+    struct uniting u = {.c = c};
     char name[sizeof(uint32_t)];
     OWNED_BUFFER value = {.max = SIZE_MAX / 2};
     uint32_t number = next_number(form, &s);
     set_next_number(form, &s, number + 1);
-    int rc = buffer_append(&set, s.set.data, s.set.size);
-    rc = rc == 0 ? take_in(c, g, number, &set, e) : rc;
-    if (rc != 0) {
-        return rc;
+    add_set(&u, s.set);
+    int rc = take_in(&u, g, number, e);
+    if (rc == 0) {
+        summary_write(form, &(struct summary){.set = u.sets[0]}, &value);
+        state_put(STATE_OF(c->task), part_of(g, number, name), buffer_slice(&value));
+        s.set = (struct slice){0};
+        *kept = set_parts_cell(c, &s);
     }
-    struct summary part = {.set = buffer_slice(&set)};
-    summary_write(form, &part, &value);
-    state_put(STATE_OF(c->task), part_of(g, number, name), buffer_slice(&value));
-    s.set = (struct slice){0};
-    *kept = set_parts_cell(c, &s);
-    return 0;
+    arena_deinit(&u.arena);
+    return rc;
 }
-
-struct returning {
-    struct stage_chunk *c;
-    struct buffer *set;
-};
 
 /* Move the elements of a part into a set. */
 static int return_part(void *context, const struct key_item *item, struct error *e)
 {
-    struct slice part = item->value;
-    const struct returning *r = context;
-    struct stage_chunk *c = r->c;
-    const struct summary_schema *form = c->stage->summary;
-    OWNED_BUFFER adopted = {.max = SIZE_MAX / 2};
-    struct summary s;
-    if (summary_adopt(form, &part, &adopted) != 0 || !summary_read(form, part, &s)) {
-        return shard_damaged_window(e);
+    struct uniting *u = context;
+    int rc = add_part(u, item->value, e);
+    if (rc == 0) {
+        unite(u);
+        state_remove(STATE_OF(u->c->task), *item);
     }
-    state_remove(STATE_OF(c->task), *item);
-    OWNED_BUFFER own = *r->set;
-    struct slice sets[] = {buffer_slice(&own), s.set};
-    struct slice all = element_set_unite(sets, 2, form->width, &c->space.elements);
-    *r->set = (struct buffer){.max = SIZE_MAX / 2};
-    return buffer_append(r->set, all.data, all.size);
+    return rc;
 }
 
 int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *stored,
@@ -207,13 +174,12 @@ int set_parts_return(struct stage_chunk *c, const struct mill_group *g, struct m
     if (next_number(form, &s) == 0) {
         return 0;
     }
-    OWNED_BUFFER set = {.max = SIZE_MAX / 2};
-    int rc = buffer_append(&set, s.set.data, s.set.size);
-    struct returning r = {c, &set};
-    rc = rc == 0 ? set_parts_each(c, stage_group_key(g), (int64_t)g->start_ms, return_part, &r, e)
-                 : rc;
-    s.set = buffer_slice(&set);
+    struct uniting u = {.c = c};
+    add_set(&u, s.set);
+    int rc = set_parts_each(c, stage_group_key(g), (int64_t)g->start_ms, return_part, &u, e);
+    s.set = u.sets[0];
     set_next_number(form, &s, 0);
     *stored = set_parts_cell(c, &s);
+    arena_deinit(&u.arena);
     return rc;
 }
