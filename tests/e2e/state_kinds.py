@@ -62,6 +62,7 @@ GROUPS = {
         "distinct": 'keyed:session("15s"):distinct("u")',
         "top": 'keyed:session("15s"):top(2, "n")',
         "all": 'keyed:session("15s"):summarize(ALL)',
+        "many": 'keyed:session("1s"):summarize(ALL)',  # more than a key's value holds
         "kept": 'keyed:map_values("i"):session("5s", { correct_for = "1m" }):list()',
     },
     "running": {

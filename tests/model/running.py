@@ -10,6 +10,7 @@ import model
 from harness import DEBUG, RELEASE, TIMEOUT_S, Wrong
 
 SLICES = {"TIDEMILL_TEST_SLICE_RECORDS": "0"}  # the debug program makes them of small batches too
+ITEMS = {"TIDEMILL_TEST_SESSIONS_BYTES": "90"}  # a key's value holds one small session at most
 # Each epoch reaches the first two; the others if it has rows.
 FAILPOINTS = ("commit_before_write", "commit_after_write", "outbox_before_sync",
               "outbox_after_sync", "publish_before", "publish_after", "epochs_before_write",
@@ -31,7 +32,8 @@ def in_disorder(events, disorder, seed):
 
 def start(program, folder, options, failpoint=""):
     return subprocess.run([program, "run", "--once", *options, "job.lua"],
-                          cwd=folder, env={**os.environ, **SLICES, "TIDEMILL_FAILPOINT": failpoint},
+                          cwd=folder,
+                          env={**os.environ, **SLICES, **ITEMS, "TIDEMILL_FAILPOINT": failpoint},
                           capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
 
 

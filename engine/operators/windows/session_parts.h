@@ -1,7 +1,7 @@
 /*
  * Open sessions whose value grows with their records: list(), distinct(), and the sets of
- * summarize{}. A large value leaves its session (open_sessions.h) as a *part*, and the next batches
- * begin with an empty value. So a batch reads and writes about as much as it adds.
+ * summarize{}. A large value leaves its session (stored_sessions.h) as a *part*, and the next
+ * batches begin with an empty value. So a batch reads and writes about as much as it adds.
  *
  * A part is an item of AREA_GROWING. Its name is a time u64 and a number u32, and window_part.h has
  * its value.

@@ -6,20 +6,19 @@
  *     open sessions in the store ───────────────────┘                     └─► segments: closed
  *
  * A worker's records of a key and pane are one stretch, because they are in one session. The stored
- * form is described in open_sessions.h and session_parts.h.
+ * form is described in stored_sessions.h and session_parts.h. A key's stretches pass in order of
+ * time, so only those of one session must fit in memory.
  *
- * With correct_for, a closed session stays (kept_sessions.h), and is a stretch again when a late
- * record touches it. If the stretch ends up in a session with other bounds, or in an open session,
- * a null withdraws the old result. A refresh gives the other kept sessions again (unchanged.h).
+ * With correct_for, a closed session is kept, and is a stretch again when a late record touches it.
+ * If the stretch ends up in a session with other bounds, or in an open session, a null withdraws
+ * the old result. A refresh gives the other kept sessions again (unchanged.h).
  *
  * Rows are in this order: key group, key, start of the session; nulls before their successor.
  */
-#include <stdlib.h>
 #include <string.h>
 
-#include "operators/windows/kept_sessions.h"
-#include "operators/windows/open_sessions.h"
-#include "operators/windows/session_parts.h"
+#include "base/min_max.h"
+#include "operators/windows/session_walk.h"
 #include "operators/windows/unchanged.h"
 #include "operators/windows/window_part.h"
 #include "pipeline/data/cell.h"
@@ -31,96 +30,90 @@
 #include "pipeline/state/value_version.h"
 
 #define KEYS_MAX         512  /* looked up at once */
-#define STRETCHES_WANTED 8192 /* at this many stretches, no more keys are added */
+#define STRETCHES_WANTED 8192 /* that wait for a lookup */
 
-enum stretch_kind {
-    STRETCH_NEW,
-    STRETCH_OPEN,  /* a session that the store has */
-    STRETCH_KEPT,  /* a session that has given its result */
-    STRETCH_WANTED /* has no value: the kept session of its span is to get another format */
+/* Records of the epoch, which wait until their key is looked up. */
+struct new_stretch {
+    struct window_span span;
+    struct mill_cell cell;
+    uint32_t key; /* index in w->keys */
+    bool is_mark; /* it has no value: the item of its span is to get another format */
 };
 
 struct stretch {
     struct window_span span;
     struct mill_cell cell;
-    enum stretch_kind kind;
-    bool is_old; /* the store has it in another format than the script's */
+    enum session_home home;
     struct session_parts parts;
-};
-
-struct session_key {
-    struct slice key;
-    uint32_t first; /* index of its first stretch with records; they are in order of time */
-    uint32_t count;
-    struct stored_value stored;
 };
 
 /* The session of a group of the chunk. */
 struct session {
-    const struct session_key *key;
+    struct session_key *key;
     struct window_span span;
     uint32_t first; /* index of its first stretch in w->stretches */
     uint32_t count;
-    bool ends_key;     /* this is the last session of its key */
-    bool has_recalled; /* its parts are among the group's cells */
+    size_t new_bytes;    /* of its stretches with records */
+    size_t stored_bytes; /* of the values of its other stretches */
+    bool is_old;         /* the store has some of it in another format than the script's */
+    bool has_recalled;   /* its parts are among the group's cells */
     struct session_parts parts;
 };
 
 struct session_run {
     struct stage_chunk *c;
     const struct window_shape *shape;
-    int64_t now_ms;
-    struct arena arena; /* of keys and stretches */
+    struct arena arena; /* of `keys` and `waiting` */
     struct session_key *keys;
     uint32_t key_count;
-    struct stretch *stretches; /* the stretches of `keys` that have records */
+    uint32_t keys_written;
+    struct new_stretch *waiting; /* by key and time */
+    uint32_t waiting_count;
+    uint32_t waiting_capacity;
+    bool has_looked_up;        /* so the last key's further stretches need not wait */
+    struct stretch *stretches; /* of `sessions` */
     uint32_t stretch_count;
     uint32_t stretch_capacity;
-    struct stretch *line; /* all stretches of one key, by time */
-    uint32_t line_count;
-    uint32_t line_capacity;
-    struct session *sessions;  /* by group of the chunk */
-    struct open_sessions open; /* of the key that is being written */
+    struct session *sessions; /* by group of the chunk */
+    struct session *growing;  /* the last of them, while it has no group yet; or NULL */
+    struct session_walk walk;
+    struct session_writer open;
     struct corrections corrections;
     struct unchanged unchanged;
-    struct arena recalled;     /* values in the chunk that no lookup owns */
     struct mill_group *merged; /* the chunk's groups, while it is filled with results */
 };
 
 /* --- keys whose time has come --- */
 
-/* Mark a kept session that has an old format. The mark has input 1 and the session's span. */
-static int add_migrating_kept(struct session_run *w, const struct key_item *item, struct error *e)
+/* Mark a key whose value may have an old format, or an item that has one. An item's mark has the
+ * number 1 and the session's span, so it is sorted among the key's stretches. */
+static int add_migrating(void *context, const struct key_item *item, struct error *e)
 {
+    struct session_run *w = context;
     struct mill_shuffle *marks = &w->open.values.marks;
-    struct window_span span;
-    struct slice part;
-    int rc = kept_sessions_read(item, &span, &part, e);
-    if (rc != 0 || value_version_take(&part) == w->c->stage->version) {
-        return rc;
+    struct stored_session s;
+    if (item->area != AREA_KEPT) {
+        return shard_mark(marks, item->key, e);
+    }
+    if (!stored_sessions_read_item(item, &s)) {
+        return shard_damaged_window(e);
+    }
+    if (value_version_take(&s.part) == w->c->stage->version) {
+        return 0;
     }
     struct shuffle_entry mark = {
         .key = item->key.data,
         .key_size = (uint32_t)item->key.size,
         .key_group = item->group,
-        .input = 1,
-        .order = (uint64_t)span.first_ms,
-        .origin = (uint64_t)span.last_ms,
-        .cell = {.kind = MILL_NUMBER},
+        .order = (uint64_t)s.span.first_ms,
+        .origin = (uint64_t)s.span.last_ms,
+        .cell = {.kind = MILL_NUMBER, .num = 1},
     };
-    rc = shuffle_add_entry(marks, &mark);
+    int rc = shuffle_add_entry(marks, &mark);
     if (rc != 0) {
         *e = marks->error;
     }
     return rc;
-}
-
-/* Mark a key whose sessions may have values of an old format. */
-static int add_migrating(void *context, const struct key_item *item, struct error *e)
-{
-    struct session_run *w = context;
-    return item->area == AREA_KEPT ? add_migrating_kept(w, item, e)
-                                   : shard_mark(&w->open.values.marks, item->key, e);
 }
 
 /* Sessions that end before the returned time are closed. */
@@ -132,114 +125,11 @@ static uint64_t due_until(const struct stage_task *t)
     return t->watermark_ms == WATERMARK_END ? UINT64_MAX : (uint64_t)t->watermark_ms + 1;
 }
 
-/* --- sessions in the store --- */
-
-static struct stretch *append(struct stretch **list, uint32_t *count, uint32_t *capacity)
-{
-    *list = memory_room(*list, *count, capacity, sizeof **list);
-    return &(*list)[(*count)++];
-}
-
-static int read_stored(struct session_run *w, struct slice value, struct error *e)
-{
-    struct reader in;
-    reader_init(&in, value.data, value.size);
-    uint64_t indexed_ms = reader_u64(&in);
-    int rc = 0;
-    struct stretch p = {.kind = STRETCH_OPEN};
-    struct slice part;
-    while (rc == 0 && open_sessions_next(&in, &p.span, &part, &p.parts)) {
-        rc = window_part_get(w->c, part, &p.cell, e);
-        bool is_adopted = w->c->stage->combine == COMBINE_SUMMARY && p.cell.kind == MILL_PACKED &&
-                          p.cell.ptr != part.data;
-        if (rc == 0 && is_adopted) { /* the chunk may run before the key's last session is in it */
-            p.cell.ptr = arena_copy(&w->recalled, p.cell.ptr, p.cell.len);
-        }
-        p.is_old = is_adopted || p.cell.known != 0;
-        *append(&w->line, &w->line_count, &w->line_capacity) = p;
-    }
-    bool good = !in.failed && indexed_ms > 0 && w->line_count > 0;
-    return rc != 0 || good
-               ? rc
-               : error_set(e, MILL_ECORRUPT, "a session in the data directory is damaged");
-}
-
-static int compare_stretches(const void *left, const void *right)
-{
-    const struct window_span *a = &((const struct stretch *)left)->span;
-    const struct window_span *b = &((const struct stretch *)right)->span;
-    if (a->first_ms != b->first_ms) {
-        return a->first_ms < b->first_ms ? -1 : 1;
-    }
-    return a->last_ms < b->last_ms ? -1 : a->last_ms > b->last_ms;
-}
-
-/* Add a kept session to the line, only once even if two stretches touch it. */
-static int recall(void *context, const struct window_span *span, struct slice part, struct error *e)
-{
-    struct session_run *w = context;
-    const struct stretch *last = w->line_count > 0 ? &w->line[w->line_count - 1] : NULL;
-    if (last != NULL && last->kind == STRETCH_KEPT && last->span.last_ms == span->last_ms) {
-        return 0;
-    }
-    struct stretch p = {.span = *span, .kind = STRETCH_KEPT};
-    int rc = window_part_get(w->c, part, &p.cell, e);
-    if (rc == 0 && cell_has_bytes(&p.cell)) {
-        p.cell.ptr = arena_copy(&w->recalled, p.cell.ptr, p.cell.len);
-    }
-    *append(&w->line, &w->line_count, &w->line_capacity) = p;
-    return rc;
-}
-
-/* Add the kept sessions that the key's new stretches touch. The new stretches are in order of time.
- */
-static int recall_touched(struct session_run *w, const struct session_key *k, struct error *e)
-{
-    const struct stretch *stretches = &w->stretches[k->first];
-    int64_t given_ms = w->corrections.note.given_ms;
-    int rc = 0;
-    for (uint32_t i = 0; i < k->count && stretches[i].span.first_ms <= given_ms && rc == 0;) {
-        struct window_span span = stretches[i].span;
-        for (i++; i < k->count && window_touches(w->shape, &span, &stretches[i].span); i++) {
-            span.last_ms =
-                stretches[i].span.last_ms > span.last_ms ? stretches[i].span.last_ms : span.last_ms;
-        }
-        rc = kept_sessions_each(&w->corrections, k->key, &span, recall, w, e);
-        if (rc == 0 && w->recalled.bytes > LIMIT_GROUP_BYTES_MAX) {
-            return stage_chunk_refuse_values(w->c, k->key, e);
-        }
-    }
-    return rc;
-}
-
-/* Put all stretches of a key in order of time. */
-static int line_up(struct session_run *w, const struct session_key *k, struct error *e)
-{
-    w->line_count = 0;
-    int rc = k->stored.exists ? read_stored(w, k->stored.bytes, e) : 0;
-    if (rc == 0 && w->corrections.is_on && k->count > 0) {
-        if (w->c->task->migration.max > 0) { /* marks come after records */
-            qsort(&w->stretches[k->first], k->count, sizeof *w->stretches, compare_stretches);
-        }
-        rc = recall_touched(w, k, e);
-    }
-    uint32_t from_store = w->line_count;
-    for (uint32_t i = 0; i < k->count; i++) {
-        if (w->stretches[k->first + i].kind == STRETCH_NEW) {
-            *append(&w->line, &w->line_count, &w->line_capacity) = w->stretches[k->first + i];
-        }
-    }
-    if (from_store > 0 && k->count > 0) {
-        qsort(w->line, w->line_count, sizeof *w->line, compare_stretches);
-    }
-    return rc;
-}
-
 /* --- what becomes of a key --- */
 
 static bool is_closed(const struct session_run *w, const struct window_span *span)
 {
-    return w->now_ms == WATERMARK_END || window_end(w->shape, span) <= w->now_ms;
+    return session_is_closed(&w->corrections, span->last_ms);
 }
 
 /* After a function failed, the sessions in the store stay as they are. */
@@ -248,8 +138,11 @@ static int keep_stored(struct session_run *w, const struct session *s, struct er
     int rc = 0;
     for (uint32_t i = 0; i < s->count && rc == 0; i++) {
         const struct stretch *p = &w->stretches[s->first + i];
-        rc = p->kind == STRETCH_OPEN ? open_sessions_add(&w->open, &p->span, &p->cell, &p->parts, e)
-                                     : 0;
+        if (p->home == SESSION_IN_VALUE) {
+            rc = session_writer_add(&w->open, s->key, &p->span, &p->cell, &p->parts, e);
+        } else if (p->home == SESSION_OPEN_ITEM) {
+            s->key->items.from_ms = min_i64(s->key->items.from_ms, p->span.last_ms);
+        }
     }
     return rc;
 }
@@ -280,7 +173,7 @@ static int add_result(struct session_run *w, struct mill_group *g, enum window_r
 }
 
 /*
- * Remove from the store the kept sessions that were merged into `s`. Give a null for each of them
+ * Remove from the store the items that were merged into `s`. Give a null for each kept session
  * that the result of `s` does not replace.
  * @param null  index of a cell without a value
  */
@@ -291,10 +184,12 @@ static int withdraw(struct session_run *w, const struct session *s, const struct
     int rc = 0;
     for (uint32_t i = 0; i < s->count && rc == 0; i++) {
         const struct stretch *p = &w->stretches[s->first + i];
-        if (p->kind != STRETCH_KEPT) {
+        if (p->home == SESSION_OPEN_ITEM || p->home == SESSION_KEPT) {
+            stored_sessions_remove(STATE_OF(w->c->task), s->key, p->home, p->span.last_ms);
+        }
+        if (p->home != SESSION_KEPT) {
             continue;
         }
-        kept_sessions_remove(&w->corrections, s->key->key, p->span.last_ms);
         if (gives_result && p->span.first_ms == s->span.first_ms &&
             p->span.last_ms == s->span.last_ms) {
             *result = RESULT_AGAIN;
@@ -316,7 +211,7 @@ static int keep_open(struct session_run *w, const struct session *s, struct mill
     struct session_parts parts = s->has_recalled ? (struct session_parts){0} : s->parts;
     session_parts_take(w->c, s->key->key, &s->span, &value, &parts);
     parts.merged_bytes = s->has_recalled ? parts.bytes : parts.merged_bytes;
-    return open_sessions_add(&w->open, &s->span, &value, &parts, e);
+    return session_writer_add(&w->open, s->key, &s->span, &value, &parts, e);
 }
 
 /* An open session goes to the store, a closed one to the results. */
@@ -327,22 +222,32 @@ static int settle(struct session_run *w, const struct session *s, struct mill_gr
     if ((g->changed & GROUP_CHANGED) == 0) {
         return keep_stored(w, s, e);
     }
-    if (s->count == 1 && w->stretches[s->first].kind == STRETCH_KEPT) { /* only its format is new */
-        return kept_sessions_put(k, w->c, s->key->key, &s->span, &g->after, e);
+    if (s->count == 1 && w->stretches[s->first].home == SESSION_KEPT) { /* only its format is new */
+        return stored_sessions_keep(k, w->c, s->key->key, &s->span, &g->after, e);
     }
     enum window_result result = RESULT_FIRST;
     int rc = s->has_recalled ? session_parts_remove(w->c, s->key->key, &s->span, e) : 0;
-    rc = rc == 0 && k->is_on ? withdraw(w, s, g, null, &result, e) : rc;
+    rc = rc == 0 ? withdraw(w, s, g, null, &result, e) : rc;
     if (rc != 0 || !is_closed(w, &s->span)) {
         return rc != 0 ? rc : keep_open(w, s, g->after, e);
     }
-    rc = k->is_on ? kept_sessions_put(k, w->c, s->key->key, &s->span, &g->after, e) : 0;
+    rc = k->is_on ? stored_sessions_keep(k, w->c, s->key->key, &s->span, &g->after, e) : 0;
     w->c->h->chunk.cells[g->first] = g->after;
     g->count = 1;
     uint32_t cell_count = w->c->cell_count;
     rc = rc == 0 ? window_part_finish(w->c, g, e) : rc;
     w->c->cell_count = cell_count > w->c->cell_count ? cell_count : w->c->cell_count;
     return rc == 0 ? add_result(w, g, result, e) : rc;
+}
+
+/* Write the values of the keys before `end`. All their sessions must be settled. */
+static int write_keys(struct session_run *w, const struct session_key *end, struct error *e)
+{
+    int rc = 0;
+    while (rc == 0 && &w->keys[w->keys_written] < end) {
+        rc = session_writer_end_key(&w->open, &w->keys[w->keys_written++], e);
+    }
+    return rc;
 }
 
 static int settle_all(struct session_run *w, struct error *e)
@@ -356,10 +261,8 @@ static int settle_all(struct session_run *w, struct error *e)
     int rc = 0;
     for (uint32_t i = 0; i < count && rc == 0; i++) {
         const struct session *s = &w->sessions[i];
-        rc = settle(w, s, &w->merged[i], null, e);
-        if (s->ends_key && rc == 0) {
-            open_sessions_write(&w->open, s->key->key, &s->key->stored);
-        }
+        rc = write_keys(w, s->key, e);
+        rc = rc == 0 ? settle(w, s, &w->merged[i], null, e) : rc;
     }
     return rc == 0 ? run_results(w, e) : rc;
 }
@@ -372,138 +275,190 @@ static int flush(struct session_run *w, struct error *e)
     int rc = window_part_merge(w->c, e);
     rc = rc == 0 ? settle_all(w, e) : rc;
     stage_chunk_clear(w->c);
+    w->stretch_count = 0;
     return rc;
 }
 
 /* --- stretches into sessions --- */
 
-static int recall_parts(struct session_run *w, struct session *s, const struct stretch *stretches,
-                        struct error *e)
+/* Add the group of the growing session, if there is one. This may run the chunk. */
+static int end_session(struct session_run *w, struct error *e)
 {
-    bool is_old = false;
-    for (uint32_t i = 0; i < s->count; i++) {
-        session_parts_add(&s->parts, &stretches[i].parts);
-        is_old = is_old || stretches[i].is_old;
+    struct session *s = w->growing;
+    if (s == NULL) {
+        return 0;
     }
-    s->has_recalled = s->parts.count > 0 &&
-                      (is_old || is_closed(w, &s->span) || session_parts_are_due(w->c, &s->parts));
-    return s->has_recalled ? session_parts_recall(w->c, s->key->key, &s->span, e) : 0;
-}
-
-/* Add a group for the stretches [first, first + count) of the line. */
-static int add_session(struct session_run *w, const struct session_key *k, uint32_t first,
-                       uint32_t count, const struct window_span *span, struct error *e)
-{
-    struct mill_group *g = stage_chunk_add_group(w->c, k->key.data, (uint32_t)k->key.size);
-    struct session *s = &w->sessions[w->c->group_count - 1];
-    *s = (struct session){.key = k,
-                          .span = *span,
-                          .first = w->stretch_count,
-                          .count = count,
-                          .ends_key = first + count == w->line_count};
-    int rc = recall_parts(w, s, &w->line[first], e);
-    for (uint32_t i = first; i < first + count; i++) {
-        stage_chunk_add_cell(w->c, &w->line[i].cell, false);
-        *append(&w->stretches, &w->stretch_count, &w->stretch_capacity) = w->line[i];
+    w->growing = NULL;
+    struct slice key = s->key->key;
+    struct mill_group *g = stage_chunk_add_group(w->c, key.data, (uint32_t)key.size);
+    s->has_recalled = s->parts.count > 0 && (s->is_old || is_closed(w, &s->span) ||
+                                             session_parts_are_due(w->c, &s->parts));
+    int rc = s->has_recalled ? session_parts_recall(w->c, key, &s->span, e) : 0;
+    for (uint32_t i = 0; i < s->count; i++) {
+        stage_chunk_add_cell(w->c, &w->stretches[s->first + i].cell, false);
     }
     g->count = w->c->cell_count - g->first;
-    g->start_ms = (double)span->first_ms;
-    g->end_ms = (double)window_end(w->shape, span);
-    g->ordinal = (uint32_t)(span->first_ms / w->shape->pane_ms) << 1;
-    return rc;
+    g->start_ms = (double)s->span.first_ms;
+    g->end_ms = (double)window_end(w->shape, &s->span);
+    g->ordinal = (uint32_t)(s->span.first_ms / w->shape->pane_ms) << 1;
+    return rc == 0 && stage_chunk_is_full(w->c) ? flush(w, e) : rc;
 }
 
-static int run_key(struct session_run *w, struct session_key *k, struct error *e)
+/* Add a stretch to the growing session, or to a new one. The caller sets its cell afterwards,
+ * because this may clear the chunk's arena. */
+static int add_stretch(struct session_run *w, const struct window_span *span,
+                       struct stretch **added, struct error *e)
 {
-    uint32_t first = 0;
+    if (w->growing == NULL || !window_touches(w->shape, &w->growing->span, span)) {
+        int rc = end_session(w, e);
+        if (rc != 0) {
+            return rc;
+        }
+        w->growing = &w->sessions[w->c->group_count];
+        *w->growing = (struct session){w->walk.key, *span, .first = w->stretch_count};
+    }
+    struct session *s = w->growing;
+    s->span.last_ms = max_i64(s->span.last_ms, span->last_ms);
+    s->count++;
+    w->stretches =
+        memory_room(w->stretches, w->stretch_count, &w->stretch_capacity, sizeof **added);
+    *added = &w->stretches[w->stretch_count++];
+    bool fits = s->new_bytes <= LIMIT_GROUP_BYTES_MAX && s->stored_bytes <= LIMIT_GROUP_BYTES_MAX;
+    return fits ? 0 : stage_chunk_refuse_values(w->c, s->key->key, e);
+}
+
+static int add_stored(struct session_run *w, const struct stored_session *stored, struct error *e)
+{
+    struct stretch *p = NULL;
+    int rc = add_stretch(w, &stored->span, &p, e);
+    if (rc != 0) {
+        return rc;
+    }
+    struct slice part = stored->part;
+    if (stored->home != SESSION_IN_VALUE) {
+        part.data = arena_copy(&w->c->h->arena, part.data, part.size);
+    }
+    *p = (struct stretch){stored->span, .home = stored->home, .parts = stored->parts};
+    rc = window_part_get(w->c, part, &p->cell, e);
+    bool is_adopted = w->c->stage->combine == COMBINE_SUMMARY && p->cell.kind == MILL_PACKED &&
+                      p->cell.ptr != part.data;
+    struct session *s = w->growing;
+    s->is_old = s->is_old || is_adopted || p->cell.known != 0;
+    s->stored_bytes += part.size;
+    session_parts_add(&s->parts, &p->parts);
+    return rc == 0 ? session_walk_step(&w->walk, stored->home, e) : rc;
+}
+
+/* @param next  as in session_walk_find */
+static int add_stored_before(struct session_run *w, const struct window_span *next, struct error *e)
+{
+    const struct stored_session *stored = NULL;
     int rc = 0;
-    while (first < w->line_count && rc == 0) {
-        struct window_span span = w->line[first].span;
-        uint32_t count = 1;
-        while (first + count < w->line_count &&
-               window_touches(w->shape, &span, &w->line[first + count].span)) {
-            int64_t last = w->line[first + count].span.last_ms;
-            span.last_ms = last > span.last_ms ? last : span.last_ms;
-            count++;
-        }
-        rc = add_session(w, k, first, count, &span, e);
-        first += count;
-        rc = rc == 0 && stage_chunk_is_full(w->c) ? flush(w, e) : rc;
+    while (rc == 0 && (rc = session_walk_find(&w->walk, next, &stored, e)) == 1) {
+        rc = add_stored(w, stored, e);
     }
     return rc;
 }
 
-/* Run the collected keys, together with their sessions in the store. */
-static int run_keys(struct session_run *w, struct error *e)
+static struct mill_cell copy_cell(struct arena *into, struct mill_cell cell)
 {
-    for (uint32_t i = 0; i < w->key_count; i++) {
-        state_values_want(&w->open.values, w->keys[i].key);
+    if (!kind_is_number(cell.kind)) {
+        cell.ptr = arena_copy(into, cell.ptr, cell.len);
     }
-    int rc = state_values_look_up(&w->open.values, e);
-    for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
-        w->keys[i].stored = state_values_found(&w->open.values, i);
-        rc = line_up(w, &w->keys[i], e);
-        rc = rc == 0 ? run_key(w, &w->keys[i], e) : rc;
-        if (rc == 0 && w->recalled.bytes >= MIB) {
-            rc = flush(w, e);
-            arena_reset(&w->recalled);
-        }
+    return cell;
+}
+
+static int add_new(struct session_run *w, const struct new_stretch *fresh, struct error *e)
+{
+    struct stretch *p = NULL;
+    int rc = add_stored_before(w, &fresh->span, e);
+    if (rc != 0 || fresh->is_mark || (rc = add_stretch(w, &fresh->span, &p, e)) != 0) {
+        return rc;
     }
-    rc = rc == 0 ? flush(w, e) : rc;
-    w->key_count = 0;
-    w->stretch_count = 0;
-    arena_reset(&w->arena);
-    arena_reset(&w->recalled);
-    return rc;
+    struct mill_cell cell =
+        w->has_looked_up ? copy_cell(&w->c->h->arena, fresh->cell) : fresh->cell;
+    *p = (struct stretch){fresh->span, cell, .home = SESSION_NOT_STORED};
+    w->growing->new_bytes += sizeof *p + (kind_is_number(cell.kind) ? 0 : cell.len);
+    return 0;
+}
+
+static int end_key(struct session_run *w, struct error *e)
+{
+    int rc = add_stored_before(w, NULL, e);
+    return rc == 0 ? end_session(w, e) : rc;
 }
 
 /* --- collecting --- */
 
-static bool is_same_key(const struct session_run *w, const struct shuffle_entry *entry)
+/* Look up the collected keys, and add their stretches. The last key does not end yet. */
+static int look_up(struct session_run *w, struct error *e)
 {
-    if (w->key_count == 0) {
-        return false;
+    if (w->has_looked_up) {
+        return 0;
     }
-    const struct slice *key = &w->keys[w->key_count - 1].key;
-    return key->size == entry->key_size && memcmp(key->data, entry->key, key->size) == 0;
+    int rc = state_values_look_up(&w->open.values, e);
+    uint32_t next = 0;
+    for (uint32_t i = 0; i < w->key_count && rc == 0; i++) {
+        w->keys[i].stored = state_values_found(&w->open.values, i);
+        rc = session_walk_begin(&w->walk, &w->keys[i], e);
+        while (rc == 0 && next < w->waiting_count && w->waiting[next].key == i) {
+            rc = add_new(w, &w->waiting[next++], e);
+        }
+        rc = rc == 0 && i + 1 < w->key_count ? end_key(w, e) : rc;
+    }
+    w->has_looked_up = true;
+    return rc;
 }
 
-static int begin_key(struct session_run *w, const struct shuffle_entry *entry, struct error *e)
+/* Run the collected keys to their end, and forget them. */
+static int run_keys(struct session_run *w, struct error *e)
 {
-    bool is_full = w->key_count >= w->open.values.lookup.wanted ||
-                   w->stretch_count >= STRETCHES_WANTED || w->arena.bytes >= MIB;
-    int rc = is_full ? run_keys(w, e) : 0;
-    const char *bytes = arena_copy(&w->arena, entry->key, entry->key_size);
-    w->keys[w->key_count++] = (struct session_key){
-        .key = {bytes, entry->key_size},
-        .first = w->stretch_count,
-    };
+    int rc = look_up(w, e);
+    rc = rc == 0 ? end_key(w, e) : rc;
+    rc = rc == 0 ? flush(w, e) : rc;
+    rc = rc == 0 ? write_keys(w, w->keys + w->key_count, e) : rc;
+    w->key_count = w->keys_written = w->waiting_count = 0;
+    w->has_looked_up = false;
+    arena_reset(&w->arena);
+    return rc;
+}
+
+static bool is_full(const struct session_run *w)
+{
+    return w->waiting_count >= STRETCHES_WANTED || w->arena.bytes >= MIB;
+}
+
+static int begin_key(struct session_run *w, struct slice key, struct error *e)
+{
+    int rc = w->key_count >= w->open.values.lookup.wanted || is_full(w) ? run_keys(w, e) : 0;
+    key.data = arena_copy(&w->arena, key.data, key.size);
+    w->keys[w->key_count++].key = key;
+    state_values_want(&w->open.values, key);
     return rc;
 }
 
 static int add_entry(struct session_run *w, const struct shuffle_entry *entry, struct error *e)
 {
-    int rc = is_same_key(w, entry) ? 0 : begin_key(w, entry, e);
-    bool is_mark = shard_is_mark(entry);
-    if (rc != 0 || (is_mark && entry->input == 0)) {
+    struct slice key = {entry->key, entry->key_size};
+    bool is_same = w->key_count > 0 && slice_equal(key, w->keys[w->key_count - 1].key);
+    int rc = is_same ? 0 : begin_key(w, key, e);
+    struct window_span span = {(int64_t)entry->order, (int64_t)entry->origin};
+    struct new_stretch fresh = {span, entry->cell, w->key_count - 1, shard_is_mark(entry)};
+    if (rc != 0 || (fresh.is_mark && entry->cell.num == 0)) {
         return rc;
     }
-    struct window_span span = {(int64_t)entry->order, (int64_t)entry->origin};
     const struct corrections *k = &w->corrections;
-    if (k->is_on && !is_mark && window_end(w->shape, &span) <= k->expired_before_ms) {
-        return corrections_refuse(w->c, w->keys[w->key_count - 1].key, e);
+    if (k->is_on && !fresh.is_mark && window_end(w->shape, &span) <= k->expired_before_ms) {
+        return corrections_refuse(w->c, key, e);
     }
-    struct stretch *p = append(&w->stretches, &w->stretch_count, &w->stretch_capacity);
-    *p = (struct stretch){
-        .span = span, .cell = entry->cell, .kind = is_mark ? STRETCH_WANTED : STRETCH_NEW};
-    if (!kind_is_number(entry->cell.kind)) {
-        p->cell.ptr = arena_copy(&w->arena, entry->cell.ptr, entry->cell.len);
+    if (is_full(w)) {
+        rc = look_up(w, e);
+        return rc == 0 ? add_new(w, &fresh, e) : rc;
     }
-    w->keys[w->key_count - 1].count++;
-    if (w->arena.bytes + w->stretch_count * sizeof *p <= LIMIT_GROUP_BYTES_MAX) {
-        return 0;
-    }
-    return stage_chunk_refuse_values(w->c, w->keys[w->key_count - 1].key, e);
+    fresh.cell = copy_cell(&w->arena, fresh.cell);
+    w->waiting = memory_room(w->waiting, w->waiting_count, &w->waiting_capacity, sizeof fresh);
+    w->waiting[w->waiting_count++] = fresh;
+    return 0;
 }
 
 static int run_entries(void *context, struct merge *m, struct error *e)
@@ -523,14 +478,18 @@ static int run_entries(void *context, struct merge *m, struct error *e)
 static int add_kept(void *context, const struct key_item *item, struct error *e)
 {
     struct session_run *w = context;
-    struct window_span span;
-    struct slice part;
+    struct stored_session s;
     struct mill_cell cell;
+    if (!stored_sessions_read_item(item, &s)) {
+        return shard_damaged_window(e);
+    }
+    if (s.home != SESSION_KEPT) {
+        return 0;
+    }
     arena_reset(&w->c->h->arena);
-    int rc = kept_sessions_read(item, &span, &part, e);
-    rc = rc == 0 ? window_part_get(w->c, part, &cell, e) : rc;
-    return rc == 0 ? unchanged_add(&w->unchanged, item->key, window_end(w->shape, &span),
-                                   (uint64_t)span.first_ms, &cell, e)
+    int rc = window_part_get(w->c, s.part, &cell, e);
+    return rc == 0 ? unchanged_add(&w->unchanged, item->key, window_end(w->shape, &s.span),
+                                   (uint64_t)s.span.first_ms, &cell, e)
                    : rc;
 }
 
@@ -560,35 +519,34 @@ static int run(struct stage_chunk *c, struct error *e)
     struct session_run w = {
         .c = c,
         .shape = &c->stage->window,
-        .now_ms = c->task->watermark_ms,
+        .walk.corrections = &w.corrections,
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
         .sessions = memory_alloc((STAGE_CHUNK_GROUPS_MAX + 1) * sizeof *w.sessions),
         .merged = memory_alloc((STAGE_CHUNK_GROUPS_MAX + 1) * sizeof *w.merged),
     };
     struct migration migration;
-    arena_init(&w.recalled);
     arena_init(&w.arena);
-    open_sessions_init(&w.open, c, KEYS_MAX);
+    session_writer_init(&w.open, c, KEYS_MAX);
     unchanged_init(&w.unchanged, c, false);
     int rc = migration_begin(&migration, c, add_migrating, &w, e);
     rc = rc == 0 ? corrections_read(&w.corrections, c->stage, c->task, e) : rc;
     rc = rc == 0 ? state_values_begin(&w.open.values, due_until(c->task), NULL, e) : rc;
     rc = rc == 0 ? shard_read(c->task, &w.open.values.marks, run_entries, &w, e) : rc;
     rc = rc == 0 ? state_values_end(&w.open.values, e) : rc;
-    rc = rc == 0 ? kept_sessions_expire(&w.corrections, e) : rc;
+    rc = rc == 0 ? stored_sessions_expire(&w.corrections, e) : rc;
     rc = rc == 0 && c->gives_all ? give_unchanged(&w, e) : rc;
     if (rc == 0) {
         corrections_write(&w.corrections);
     }
     migration_end(&migration);
     unchanged_deinit(&w.unchanged);
-    open_sessions_deinit(&w.open);
+    session_writer_deinit(&w.open);
     arena_deinit(&w.arena);
-    arena_deinit(&w.recalled);
+    session_walk_deinit(&w.walk);
     memory_free(w.merged);
     memory_free(w.keys);
     memory_free(w.stretches);
-    memory_free(w.line);
+    memory_free(w.waiting);
     memory_free(w.sessions);
     return rc;
 }
@@ -598,8 +556,8 @@ static int run(struct stage_chunk *c, struct error *e)
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     bool has_moved = t->watermark_ms != t->before_ms;
-    return !(has_moved && state_values_are_due(t, &open_sessions_type, due_until(t), NULL)) &&
-           corrections_are_idle(stage, t, kept_sessions_are_idle);
+    return !(has_moved && state_values_are_due(t, &sessions_value_type, due_until(t), NULL)) &&
+           corrections_are_idle(stage, t, stored_sessions_none_expire);
 }
 
 const struct stage_ops stage_sessions = {
@@ -607,6 +565,6 @@ const struct stage_ops stage_sessions = {
     .run = run,
     .can_give_all = corrections_can_give_all,
     .is_idle = is_idle,
-    .open_windows = open_sessions_count,
+    .open_windows = stored_sessions_count_open,
     .gone_until = corrections_gone_until,
 };

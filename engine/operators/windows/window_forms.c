@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "operators/windows/idle_keys.h"
-#include "operators/windows/open_sessions.h"
+#include "operators/windows/stored_sessions.h"
 #include "operators/windows/window_places.h"
 #include "operators/windows/window_value.h"
 #include "pipeline/data/cell.h"
@@ -420,58 +420,70 @@ static uint64_t time_in_rest(const struct key_item *p)
     return p->rest.size < TIME_BYTES ? UINT64_MAX : bytes_get_u64(p->rest.data);
 }
 
-static int add_kept(const struct state_subject *s, const struct key_item *kept, int64_t gap_ms,
-                    struct window_list *list, struct error *e)
+/* Shows a key's sessions: the kept ones, and then the open ones by time. */
+struct session_list {
+    const struct state_subject *subject;
+    struct scale scale;
+    struct window_list windows;
+    /* Each of these loses what is shown. */
+    struct key_state items;
+    struct key_state parts;
+    struct open_items open;
+};
+
+static int add_session(struct session_list *l, const struct stored_session *s, struct error *e)
 {
-    if (kept->rest.size != TIME_BYTES || kept->value.size <= TIME_BYTES) {
-        return state_form_damaged(s, e);
+    struct window_value v = {.own = s->part, .parts.items = l->parts.items};
+    while (s->home != SESSION_KEPT && l->parts.count > 0 &&
+           time_in_rest(l->parts.items) <= (uint64_t)s->span.last_ms) {
+        v.parts.count++;
+        l->parts.items++;
+        l->parts.count--;
     }
-    struct window_value v = {.own = {kept->value.data + TIME_BYTES, kept->value.size - TIME_BYTES}};
-    return add_window(s, &v, (double)bytes_get_u64(kept->value.data),
-                      (double)time_in_rest(kept) + (double)gap_ms, list, e);
+    return add_window(l->subject, &v, (double)s->span.first_ms,
+                      (double)s->span.last_ms + (double)l->scale.shape.size_ms, &l->windows, e);
 }
 
-static int add_open(const struct state_subject *s, const struct key_state *k, int64_t gap_ms,
-                    struct window_list *list, struct error *e)
+/* Add the items up to the first open one that begins after a time. */
+static int add_items(struct session_list *l, int64_t until_ms, struct error *e)
 {
-    struct key_state growing = key_state_in(k, AREA_GROWING);
-    struct window_value v = {.own = {"", 0}};
-    struct window_span span;
-    struct session_parts parts;
-    struct reader in;
     int rc = 0;
-    reader_init(&in, k->items[0].value.data, k->items[0].value.size);
-    (void)reader_u64(&in);
-    while (rc == 0 && open_sessions_next(&in, &span, &v.own, &parts)) {
-        v.parts = growing;
-        for (v.parts.count = 0;
-             growing.count > 0 && time_in_rest(growing.items) <= (uint64_t)span.last_ms;
-             v.parts.count++) {
-            growing.items++;
-            growing.count--;
+    for (struct stored_session s; l->items.count > 0 && rc == 0;
+         l->items.items++, l->items.count--) {
+        bool is_sound = stored_sessions_read_item(l->items.items, &s);
+        bool is_open = s.home == SESSION_OPEN_ITEM;
+        if (!is_sound || (is_open && s.span.last_ms < l->open.from_ms)) {
+            return state_form_damaged(l->subject, e);
         }
-        rc = add_window(s, &v, (double)span.first_ms, (double)span.last_ms + (double)gap_ms, list,
-                        e);
+        if (is_open && s.span.first_ms > until_ms) {
+            break;
+        }
+        l->open.count -= is_open;
+        rc = add_session(l, &s, e);
     }
-    return rc == 0 && (in.failed || growing.count > 0) ? state_form_damaged(s, e) : rc;
+    return rc;
 }
 
 static int show_sessions(const struct state_subject *s, const struct key_state *k,
                          struct state_shown *into, struct error *e)
 {
-    struct key_state kept = key_state_in(k, AREA_KEPT);
-    struct window_list list = {.items.max = BYTES_MAX};
-    struct scale scale;
-    int rc = read_scale(s, &scale, e);
-    for (uint32_t i = 0; i < kept.count && rc == 0; i++) {
-        rc = add_kept(s, &kept.items[i], scale.shape.size_ms, &list, e);
+    struct session_list l = {s, .windows.items.max = BYTES_MAX, .items = key_state_in(k, AREA_KEPT),
+                             .parts = key_state_in(k, AREA_GROWING)};
+    struct reader in = {0};
+    struct stored_session session;
+    if (k->items[0].area == AREA_VALUE) {
+        l.open = stored_sessions_begin(&in, k->items[0].value);
     }
-    if (rc == 0 && k->items[0].area == AREA_VALUE) {
-        rc = add_open(s, k, scale.shape.size_ms, &list, e);
+    int rc = read_scale(s, &l.scale, e);
+    while (rc == 0 && stored_sessions_next(&in, &session)) {
+        rc = add_items(&l, session.span.first_ms, e);
+        rc = rc == 0 ? add_session(&l, &session, e) : rc;
     }
-    state_form_add_list(&list.items, list.count, &into->value);
-    buffer_deinit(&list.items);
-    return rc;
+    rc = rc == 0 ? add_items(&l, INT64_MAX, e) : rc;
+    state_form_add_list(&l.windows.items, l.windows.count, &into->value);
+    buffer_deinit(&l.windows.items);
+    bool is_whole = !in.failed && l.parts.count == 0 && l.open.count == 0;
+    return rc != 0 || is_whole ? rc : state_form_damaged(s, e);
 }
 
 static int follow_sessions(struct state_change *c, const struct key_state *k, bool is_put,
@@ -479,7 +491,8 @@ static int follow_sessions(struct state_change *c, const struct key_state *k, bo
 {
     (void)e;
     for (const struct key_item *p = k->items; p < k->items + k->count; p++) {
-        if (p->area == AREA_KEPT) {
+        struct stored_session s;
+        if (p->area == AREA_KEPT && stored_sessions_read_item(p, &s) && s.home == SESSION_KEPT) {
             state_change_index(c, key_item_at(AREA_EARLIER, time_in_rest(p), k->key), is_put);
         }
     }
@@ -488,7 +501,7 @@ static int follow_sessions(struct state_change *c, const struct key_state *k, bo
 
 static const struct state_form form_of_sessions = {
     .areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_KEPT) | AREA_BIT(AREA_GROWING),
-    .values = &open_sessions_type,
+    .values = &sessions_value_type,
     .show = show_sessions,
     .detach = window_places_detach,
     .follow = follow_sessions,

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
-#include "operators/windows/open_sessions.h"
+#include "operators/windows/stored_sessions.h"
 #include "operators/windows/window_value.h"
 #include "pipeline/data/aggregate/summary.h"
 #include "pipeline/data/cell.h"
@@ -142,16 +142,14 @@ static void write_elements(struct renumbering *r, struct slice part, struct buff
 static void write_sessions(struct renumbering *r, struct slice value, struct buffer *into)
 {
     struct reader in;
-    struct window_span span;
-    struct session_parts parts;
-    struct slice part;
-    reader_init(&in, value.data, value.size);
-    append(into, reader_bytes(&in, sizeof(uint64_t)));
-    for (const char *head = (const char *)in.at; open_sessions_next(&in, &span, &part, &parts);
+    struct stored_session s;
+    (void)stored_sessions_begin(&in, value);
+    append(into, (struct slice){value.data, value.size - reader_left(&in)});
+    for (const char *head = (const char *)in.at; stored_sessions_next(&in, &s);
          head = (const char *)in.at) {
-        append(into, (struct slice){head, (size_t)(part.data - head)});
+        append(into, (struct slice){head, (size_t)(s.part.data - head)});
         size_t begin = into->size;
-        write_part(r, part, into);
+        write_part(r, s.part, into);
         bytes_put_u32(into->data + begin - sizeof(uint32_t), (uint32_t)(into->size - begin));
     }
 }
@@ -159,13 +157,12 @@ static void write_sessions(struct renumbering *r, struct slice value, struct buf
 static void write_item(struct renumbering *r, const struct key_item *p, bool has_sessions,
                        struct buffer *into)
 {
+    struct stored_session s;
     if (p->area == AREA_VALUE && has_sessions) {
         write_sessions(r, p->value, into);
-    } else if (p->area == AREA_KEPT) {
-        append(into, (struct slice){p->value.data, sizeof(uint64_t)});
-        write_part(
-            r, (struct slice){p->value.data + sizeof(uint64_t), p->value.size - sizeof(uint64_t)},
-            into);
+    } else if (p->area == AREA_KEPT && stored_sessions_read_item(p, &s)) {
+        append(into, (struct slice){p->value.data, p->value.size - s.part.size});
+        write_part(r, s.part, into);
     } else if (p->area == AREA_PANE || p->area == AREA_GROWING) {
         write_part(r, p->value, into);
     } else if (p->area == AREA_ELEMENT && r->aggregate == AGGREGATE_LIST) {

@@ -113,7 +113,7 @@ static int give_next(struct migration *s, state_item_fn give, void *context, str
 {
     const struct graph_stage *stage = s->chunk->stage;
     bool has_panes = stage->has_windows && stage->window.kind != WINDOW_SESSION;
-    bool has_second = has_panes ? stage->is_endless : stage->correct_ms > 0;
+    bool has_second = has_panes ? stage->is_endless : stage->has_windows;
     enum key_area second = has_panes ? AREA_VALUE : AREA_KEPT;
     s->is_over = area_of_position(buffer_slice(&s->next)) == second;
     int rc = s->is_over ? 0 : give_area(s, has_panes ? AREA_PANE : AREA_VALUE, give, context, e);

@@ -50,7 +50,8 @@
  * 7   0.4.0. It adds ledgers, states of changing rows under the kinds of states of events, and
  *     expiring entries
  * 8   0.5.0. It adds a mark of large sums (data/msgpack.h), and of outputs that keep a history;
- *     blocks of held records that are partly released, and values of running() beside their time */
+ *     blocks of held records that are partly released; values of running() beside their time;
+ *     and the sessions and joined records of a busy key in many entries */
 #define STORE_FORMAT_VERSION 8
 
 #define STATE_KEY_HEADER_BYTES 4

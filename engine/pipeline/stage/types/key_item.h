@@ -7,7 +7,7 @@
  *     PANE       time, key          a key's part of a window; a deadline
  *     ELEMENT    time, key, name    a member of a window's set; sorted among the items of PANE
  *     GROUP      as ELEMENT         a group of changing rows, and its rows
- *     KEPT       key, name          a session that has given its result
+ *     KEPT       key, name          a session that is not in its key's value
  *     GROWING    key, name          a page of a list (state_list.h); a part of a session
  *     FILLED     key                the latest result, of fill
  *     EARLIER    time, key          an earlier result, of fill; an index of keys by time
