@@ -29,7 +29,6 @@
 #define BACKGROUND_JOBS      3 /* the third is for files that pile up behind a long compaction */
 #define OPEN_FILES_MAX       256
 #define MANIFEST_BYTES       (4 * MIB)
-#define WALK_READAHEAD_BYTES (128 * KIB)
 
 /* In tiers: RocksDB compacts when there are so many sorted runs, and then merges at least so many
  * whose sizes differ by no more than this. It merges all when the others are so much larger than
@@ -220,7 +219,6 @@ rocksdb_readoptions_t *store_walk_options(void)
     rocksdb_readoptions_t *o = rocksdb_readoptions_create();
     /* A walk over all state must not throw out what single reads have in the cache. */
     rocksdb_readoptions_set_fill_cache(o, 0);
-    rocksdb_readoptions_set_readahead_size(o, WALK_READAHEAD_BYTES);
     rocksdb_readoptions_set_background_purge_on_iterator_cleanup(o, 1);
     return o;
 }

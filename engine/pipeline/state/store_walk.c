@@ -1,11 +1,8 @@
 #include "pipeline/state/store_walk.h"
 
-#include <string.h>
-
 #include "base/lock.h"
 #include "base/memory.h"
 #include "pipeline/data/key.h"
-#include "pipeline/state/keys.h"
 #include "pipeline/state/recent/recent.h"
 #include "pipeline/state/store_options.h"
 
@@ -14,7 +11,6 @@ struct walk {
     struct rocksdb_store *store;
     char *to; /* the end of the walk; RocksDB borrows it */
     size_t to_size;
-    bool is_within_key; /* it passes only entries of one key, such as the rows of a group */
 
     rocksdb_readoptions_t *read;
     rocksdb_iterator_t *tables; /* NULL: the tables have nothing for this walk */
@@ -47,9 +43,6 @@ static void read_change(struct walk *w)
 static void open_tables(struct walk *w, enum store_family f)
 {
     w->read = store_walk_options();
-    if (w->notes_gap || w->is_within_key) { /* most are short; RocksDB reads ahead in long ones */
-        rocksdb_readoptions_set_readahead_size(w->read, 0);
-    }
     if (w->to != NULL) {
         rocksdb_readoptions_set_iterate_upper_bound(w->read, w->to, w->to_size);
     }
@@ -94,9 +87,6 @@ struct store_iterator *store_walk_begin(struct store *base, enum store_family f,
     w->to_size = to.size;
     from.data = from.size > 0 ? from.data : "";
     if (f == STORE_STATE) {
-        w->is_within_key = from.size > DEADLINE_KEY_HEADER_BYTES &&
-                           to.size > DEADLINE_KEY_HEADER_BYTES &&
-                           memcmp(from.data, to.data, DEADLINE_KEY_HEADER_BYTES + 1) == 0;
         from = open_state(w, from, room);
         recent_view_seek(&w->view, from);
         read_change(w);
