@@ -1,7 +1,6 @@
 #include "operators/changes/groups.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/changes/ledger.h"
@@ -103,10 +102,9 @@ static int item_of(struct slice address, struct buffer *key, char start[sizeof(u
         return row_set_damaged(e);
     }
     bytes_put_u64(start, window.start_ms);
-    /* The key group is the address's own: a message to all shards has one key in each of them. */
     *item = (struct key_item){
         .key = buffer_slice(key),
-        .group = bytes_get_u16(address.data + sizeof window.end_ms) % KEY_GROUP_COUNT,
+        .group = change_address_group(address),
         .area = AREA_GROUP,
         .time_ms = window.end_ms,
         .rest = {start, window.end_ms == 0 ? 0 : sizeof(uint64_t)},

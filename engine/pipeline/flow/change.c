@@ -55,6 +55,11 @@ struct change_window change_address_window(struct slice address)
     return w;
 }
 
+uint16_t change_address_group(struct slice address)
+{
+    return bytes_get_u16(address.data + sizeof(uint64_t)) % KEY_GROUP_COUNT;
+}
+
 int change_address_key(struct slice address, struct buffer *into)
 {
     size_t size = address.size - CHANGE_ADDRESS_HEAD_BYTES - start_size(address);

@@ -76,6 +76,8 @@ void change_add_address(struct buffer *into, struct slice key, struct change_win
 /** Returns the size of the address at the start of `bytes`, or 0 if they are damaged. */
 size_t change_address_size(struct slice bytes);
 struct change_window change_address_window(struct slice address);
+/** Returns the key group. It need not be the key's: a message to all shards has one key in each. */
+uint16_t change_address_group(struct slice address);
 /** Append the encoded key of an address. @return 0, MILL_ECORRUPT */
 int change_address_key(struct slice address, struct buffer *into);
 
