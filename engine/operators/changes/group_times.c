@@ -78,6 +78,23 @@ bool group_times_is_due(const struct group_times *times, uint64_t deadline_ms)
                                        : deadline_ms < end_of(times->now_ms);
 }
 
+uint64_t group_times_schedule(const struct group_times *times, const struct state_place *at,
+                              struct slice key, uint64_t indexed_ms, uint64_t deadline_ms)
+{
+    bool has_item =
+        indexed_ms != 0 && !(times->has_deadlines && group_times_is_due(times, indexed_ms));
+    if (has_item && indexed_ms <= deadline_ms) {
+        return indexed_ms;
+    }
+    if (has_item) {
+        state_remove(at, key_item_at(AREA_PANE, indexed_ms, key));
+    }
+    if (deadline_ms != 0) {
+        state_put(at, key_item_at(AREA_PANE, deadline_ms, key), STATE_EMPTY);
+    }
+    return deadline_ms;
+}
+
 /* --- groups that run without a change --- */
 
 struct scan {

@@ -11,11 +11,12 @@
  * The stage's settings say which of these it has: `closes`, `expires`, `has_deadlines`. All times
  * are real ones, not those of window_scaled.
  *
- * @thread any, but for group_times_mark
+ * @thread any, but for group_times_mark and group_times_schedule
  */
 #pragma once
 
 #include "pipeline/stage/stage_chunk.h"
+#include "pipeline/stage/types/state_place.h"
 
 /** Added to a deadline that goes by group_times.expired_ms, and not by `now_ms`. */
 #define GROUP_EXPIRY ((uint64_t)1 << 56)
@@ -54,6 +55,10 @@ int group_times_mark(struct group_times *times, struct stage_chunk *c, bool mark
                      struct mill_shuffle *marks, struct error *e);
 /** Whether the time of an item by time has come. */
 bool group_times_is_due(const struct group_times *times, uint64_t deadline_ms);
+/** Make sure that a key has only one item by time, at or before its deadline. 0 stands for none.
+ *  @param indexed_ms  the time of its item before the epoch. @return that time after the epoch */
+uint64_t group_times_schedule(const struct group_times *times, const struct state_place *at,
+                              struct slice key, uint64_t indexed_ms, uint64_t deadline_ms);
 
 /* As in struct stage_ops. */
 bool groups_are_idle(const struct graph_stage *stage, const struct stage_task *t);

@@ -235,29 +235,11 @@ static int begin_group(struct group *g, struct error *e)
     return step(&g->changes, e);
 }
 
-/* Make sure that the group has only one item by time, at or before its deadline. */
-static void keep_deadline(struct group *g)
-{
-    struct group_queue *q = g->queue;
-    uint64_t deadline_ms = g->next.size > 0 ? g->deadline_ms : 0;
-    bool has_entry = q->indexed_ms != 0 &&
-                     !(g->times.has_deadlines && group_times_is_due(&g->times, q->indexed_ms));
-    if (has_entry && deadline_ms != 0 && q->indexed_ms <= deadline_ms) {
-        return;
-    }
-    if (has_entry) {
-        state_remove(g->place.at, key_item_at(AREA_PANE, q->indexed_ms, g->key));
-    }
-    q->indexed_ms = deadline_ms;
-    if (deadline_ms != 0) {
-        state_put(g->place.at, key_item_at(AREA_PANE, deadline_ms, g->key), STATE_EMPTY);
-    }
-}
-
 static void write_group(struct group *g)
 {
     struct group_queue *q = g->queue;
-    keep_deadline(g);
+    q->indexed_ms = group_times_schedule(&g->times, g->place.at, g->key, q->indexed_ms,
+                                         g->next.size > 0 ? g->deadline_ms : 0);
     buffer_clear(&q->value);
     if (g->next.size > 0) {
         unsigned flags =
