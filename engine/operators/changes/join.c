@@ -16,12 +16,10 @@
  * A row that running() has forgotten comes as CHANGE_SETTLED. It leaves its set, and its pairs are
  * forgotten in turn. In a cluster, its last version may come in the same epoch.
  */
-#include "base/hash.h"
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "operators/changes/misses.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/script/record_location.h"
 #include "pipeline/stage/changes/ledger.h"
 #include "pipeline/stage/join_watch.h"
 
@@ -339,46 +337,6 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
     return rc == 0 && j->keeps_left && j->right.size == 0 ? give(j, &event, &no_row, false, e) : rc;
 }
 
-/* --- events that come before their row --- */
-
-static uint64_t hash_of_group(const struct group *g)
-{
-    return hash_bytes_seeded(g->key.data, g->key.size, (uint64_t)g->window.end_ms);
-}
-
-static void note_misses(const struct join *j, uint64_t count)
-{
-    const struct group *g = j->g;
-    const struct stage_task *t = g->c->task;
-    struct stage_memory *m = t->memory;
-    if (!j->keeps_left) {
-        struct mill_counter *counts = &g->c->h->counts.heads[t->stage];
-        counts->out += count;
-        counts->filtered += count;
-    }
-    if (t->lag.is_empty) {
-        record_location_count_untimely(g->c->h, t->stage, g->key, count,
-                                       "a source of its table has had no record yet. If rows are "
-                                       "to come, start the job after them");
-    } else if (j->expects_rows && m != NULL && m->takes_notes) {
-        m->notes = m->notes != NULL ? m->notes : memory_zero(1, sizeof(struct misses));
-        misses_add(m->notes, hash_of_group(g), count, t->clock_ms);
-    }
-}
-
-static void note_first_row(const struct group *g)
-{
-    const struct stage_task *t = g->c->task;
-    struct misses *misses = t->memory != NULL ? t->memory->notes : NULL;
-    uint64_t count = misses != NULL ? misses_take(misses, hash_of_group(g), t->clock_ms) : 0;
-    if (count > 0) {
-        record_location_count_untimely(
-            g->c->h, t->stage, g->key, count,
-            "it found no match, because its row came just after it. To let "
-            "events wait for their rows, put key_by(ID):latest() after them");
-    }
-}
-
 /* --- the stage --- */
 
 static int take_events(struct join *j, struct error *e)
@@ -392,9 +350,9 @@ static int take_events(struct join *j, struct error *e)
         count++;
     }
     if (j->right.size == 0 && count > 0) {
-        note_misses(j, count);
+        misses_note_events(g, count, !j->keeps_left, j->expects_rows);
     } else if (j->right.size > 0 && j->old_right.size == 0) {
-        note_first_row(g);
+        misses_note_first_row(g);
     }
     return rc;
 }
