@@ -69,7 +69,9 @@ struct joins {
     struct join_index index; /* of the side that the current records meet */
     struct join_ties ties;
     struct large_key large;
-    uint64_t unordered; /* pairs of the running key whose place among ties depends on batches */
+    /* Pairs of the running key whose place among ties depends on batches, by cause. */
+    uint64_t overtaken; /* their partitions have overtaken each other */
+    uint64_t twins;     /* join_ties.h */
     bool is_last;       /* no stage follows, so nothing needs the positions of its records */
     bool feeds_arrival; /* a stage takes its pairs as they arrive */
     bool feeds_time;    /* a stage orders them by time */
@@ -150,14 +152,14 @@ static int position_of_pair(struct joins *w, struct join_record *a, struct join_
     }
     if (is_in_order) {
         position_descend(p, later->pair_count++);
-        w->unordered += w->feeds_time && !later->is_new;
+        w->overtaken += w->feeds_time && !later->is_new;
     } else if (w->follows_join) {
         position_mix(p, hash_of(later) * 31 + hash_of(partner));
     } else {
         rc = join_ties_rank(&w->ties, &w->keep, later, e);
         position_pair(p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms),
                       partner->tie_rank);
-        w->unordered += partner->has_twin;
+        w->twins += partner->has_twin;
     }
     return rc;
 }
@@ -253,17 +255,19 @@ static bool index_others(struct joins *w, const struct join_coming *coming, uint
 
 static void report_unordered(struct joins *w, struct slice key)
 {
-    if (w->unordered == 0) {
-        return;
+    if (w->overtaken > 0) {
+        record_location_count_untimely(
+            w->c->h, w->c->task->stage, key, w->overtaken,
+            "a later step takes the pairs as they arrive, so for all steps the order of pairs "
+            "with equal times may vary. Give that step order = \"time\"");
     }
-    record_location_count_untimely(
-        w->c->h, w->c->task->stage, key, w->unordered,
-        w->feeds_arrival
-            ? "a later step takes the pairs as they arrive, so for all steps the order of pairs "
-              "with equal times may vary. Give that step order = \"time\""
-            : "two partitions have records with equal times, and the order of their pairs may "
-              "vary. If that matters, give each topic or folder its own source");
-    w->unordered = 0;
+    if (w->twins > 0) {
+        record_location_count_untimely(
+            w->c->h, w->c->task->stage, key, w->twins,
+            "two partitions have records with equal times, and the order of their pairs may "
+            "vary. If that matters, give each topic or folder its own source");
+    }
+    w->overtaken = w->twins = 0;
 }
 
 static int add_records(struct joins *w, const struct join_key *k, const struct join_coming *coming,

@@ -50,3 +50,12 @@ def test_ties_in_files_that_look_alike_are_warned_of_if_they_have_pairs(place, f
         job.write([{"k": 1, "t": time, "view": n + 1}])
     err = job.once([LOG[2], {"k": 1, "t": 2000, "view": 0}]).err
     check_equal("the order of their pairs may vary" in err, warns, err)
+
+
+def test_files_that_look_alike_get_their_own_advice_before_a_step_by_arrival(place):
+    clicks = 'job:file_stream("clicks", { format = "json" }):event_time("t", { unit = "ms" })'
+    job = Job(place, PAIRS.replace('timed:filter("click")', clicks) + BY_ARRIVAL)
+    place.write("clicks/1", lines_of(LOG[2:]))
+    for n in range(257):
+        job.write([{"k": 1, "t": 1000, "view": n + 1}])
+    job.once([{"k": 1, "t": 2000, "view": 0}]).says("its own source").says_not("as they arrive, so")
