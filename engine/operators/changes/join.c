@@ -3,9 +3,8 @@
  *
  *     the right set as a string, the left set
  *
- * The changes of the right side come first, and stay in memory while those of the left side pass.
- * A side is read only if the other one has changed. So a key may have any number of left rows, and
- * its right rows must fit into memory.
+ * The changes of the right side come first, and wait in a spool while those of the left side pass.
+ * A side is read only if the other one has changed. So neither side has to fit into memory.
  *
  * A pair's id is made of the ids of its rows, each with its size as a u16; a missing row has the
  * size 0. Its cells are the left and the right value.
@@ -16,6 +15,7 @@
  * A row that running() has forgotten comes as CHANGE_SETTLED. It leaves its set, and its pairs are
  * forgotten in turn. In a cluster, its last version may come in the same epoch.
  */
+#include "base/spool.h"
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "operators/changes/misses.h"
@@ -41,12 +41,6 @@ struct side_row {
     const struct carried *from; /* of an event; else NULL */
 };
 
-struct side_rows {
-    struct side_row *items;
-    uint32_t count;
-    uint32_t capacity;
-};
-
 struct join {
     struct group *g;
     bool keeps_left;
@@ -59,10 +53,9 @@ struct join {
     struct buffer right;
 
     /* Of the group. */
-    struct arena arena;
     struct slice old_right;
-    struct side_rows changed; /* right rows */
-    struct side_rows all;     /* ...with the unchanged ones, once is_loaded */
+    struct spool changed; /* right rows */
+    struct spool all;     /* ...with the unchanged ones, once is_loaded */
     bool is_loaded;
 };
 
@@ -181,10 +174,28 @@ static bool is_there(const struct side_row *row)
 
 /* --- the right side --- */
 
-static void add_row(struct side_rows *rows, const struct side_row *row)
+/* An entry of a spool is the struct, and then the bytes of its id and of its new value. Of the old
+ * value, only the size is needed. */
+static int add_row(struct spool *rows, const struct side_row *row, struct error *e)
 {
-    rows->items = memory_room(rows->items, rows->count, &rows->capacity, sizeof *row);
-    rows->items[rows->count++] = *row;
+    struct buffer *entry = spool_begin(rows);
+    (void)!buffer_append(entry, row, sizeof *row);
+    (void)!buffer_append(entry, row->id.data, row->id.size);
+    (void)!buffer_append(entry, row->is.value.data, row->is.value.size);
+    return spool_end(rows, e);
+}
+
+/* @return as spool_next */
+static int next_row(struct spool_reader *rows, struct side_row *row, struct error *e)
+{
+    int rc = spool_next(rows, e);
+    if (rc == 1) {
+        memcpy(row, rows->entry.data, sizeof *row);
+        row->id.data = rows->entry.data + sizeof *row;
+        row->was.value.data = NULL;
+        row->is.value.data = row->id.data + row->id.size;
+    }
+    return rc;
 }
 
 static int take_right(struct join *j, struct error *e)
@@ -198,14 +209,10 @@ static int take_right(struct join *j, struct error *e)
     int rc = row_writer_open(&j->writer, &place, j->old_right, side_wants, e);
     for (; rc == 0 && change_reader_is_at(&g->changes, right_tag);
          rc = rc == 0 ? group_step(g, e) : rc) {
-        struct row_change c = *g->changes.at;
         struct side_row row;
-        c.suffix = row_copy(&j->arena, c.suffix);
-        c.old = row_copy(&j->arena, c.old);
-        c.new = row_copy(&j->arena, c.new);
-        rc = read_change(&c, &row, e);
-        rc = rc == 0 ? write_change(j, &row, &c, e) : rc;
-        add_row(&j->changed, &row);
+        rc = read_change(g->changes.at, &row, e);
+        rc = rc == 0 ? write_change(j, &row, g->changes.at, e) : rc;
+        rc = rc == 0 ? add_row(&j->changed, &row, e) : rc;
     }
     return row_writer_close(&j->writer, rc, &j->right, e);
 }
@@ -217,32 +224,23 @@ static int load_right(struct join *j, struct error *e)
     }
     struct row_place place = place_of(j, right_tag);
     struct row_cursor cursor;
-    const struct side_row *changed = j->changed.items;
-    uint32_t at = 0;
+    OWNED_SPOOL_READER changes = {.spool = &j->changed};
+    struct side_row changed = no_row;
     int rc = row_cursor_open(&cursor, &place, j->old_right, (struct slice){"", 0}, e);
-    while (rc == 0 && (rc = row_cursor_next(&cursor, e)) == 1) {
-        struct row stored = cursor.row;
-        struct side_row row;
-        int order = 1;
-        while (at < j->changed.count &&
-               (order = row_compare_names(changed[at].id, stored.name)) < 0) {
-            add_row(&j->all, &changed[at++]);
-        }
-        if (cursor.is_entry) {
-            stored =
-                (struct row){row_copy(&j->arena, stored.name), row_copy(&j->arena, stored.value)};
-        }
-        rc = read_stored(stored, &row, e);
-        if (order != 0) {
-            add_row(&j->all, &row);
-        }
-    }
-    for (; at < j->changed.count; at++) {
-        add_row(&j->all, &changed[at]);
+    int has_stored = rc == 0 ? row_cursor_next(&cursor, e) : 0;
+    int has_changed = next_row(&changes, &changed, e);
+    while (rc == 0 && has_stored >= 0 && has_changed >= 0 && has_stored + has_changed > 0) {
+        int order = has_stored == has_changed ? row_compare_names(changed.id, cursor.row.name)
+                                              : has_stored - has_changed;
+        struct side_row stored;
+        rc = order > 0 ? read_stored(cursor.row, &stored, e) : 0;
+        rc = rc == 0 ? add_row(&j->all, order > 0 ? &stored : &changed, e) : rc;
+        has_stored = order >= 0 ? row_cursor_next(&cursor, e) : has_stored;
+        has_changed = order <= 0 ? next_row(&changes, &changed, e) : has_changed;
     }
     row_cursor_close(&cursor);
     j->is_loaded = true;
-    return rc;
+    return has_stored < 0 ? has_stored : has_changed < 0 ? has_changed : rc;
 }
 
 /* --- the left side --- */
@@ -251,11 +249,11 @@ static int meet(struct join *j, const struct side_row *left, struct error *e)
 {
     bool needs_all = left->is_changed || j->g->c->gives_all;
     int rc = needs_all ? load_right(j, e) : 0;
-    const struct side_rows *rights = needs_all ? &j->all : &j->changed;
-    for (uint32_t i = 0; i < rights->count && rc == 0; i++) {
-        const struct side_row *right = &rights->items[i];
-        rc = follow(j, left, right, was_there(left) && was_there(right),
-                    is_there(left) && is_there(right), e);
+    OWNED_SPOOL_READER rights = {.spool = needs_all ? &j->all : &j->changed};
+    struct side_row right;
+    while (rc == 0 && (rc = next_row(&rights, &right, e)) == 1) {
+        rc = follow(j, left, &right, was_there(left) && was_there(&right),
+                    is_there(left) && is_there(&right), e);
     }
     if (rc != 0 || !j->keeps_left) {
         return rc;
@@ -312,11 +310,11 @@ static int follow_lone_rights(struct join *j, bool had_left, bool has_left, stru
 {
     bool needs_all = had_left != has_left || j->g->c->gives_all;
     int rc = needs_all ? load_right(j, e) : 0;
-    const struct side_rows *rights = needs_all ? &j->all : &j->changed;
-    for (uint32_t i = 0; i < rights->count && rc == 0; i++) {
-        const struct side_row *right = &rights->items[i];
-        rc = follow(j, &no_row, right, was_there(right) && !had_left, is_there(right) && !has_left,
-                    e);
+    OWNED_SPOOL_READER rights = {.spool = needs_all ? &j->all : &j->changed};
+    struct side_row right;
+    while (rc == 0 && (rc = next_row(&rights, &right, e)) == 1) {
+        rc = follow(j, &no_row, &right, was_there(&right) && !had_left,
+                    is_there(&right) && !has_left, e);
     }
     return rc;
 }
@@ -327,8 +325,9 @@ static int take_event(struct join *j, const struct row_change *c, struct error *
     int rc = read_change(c, &event, e);
     event.from = &c->from;
     rc = rc == 0 ? load_right(j, e) : rc;
-    for (uint32_t i = 0; i < j->all.count && rc == 0; i++) {
-        struct side_row right = j->all.items[i];
+    OWNED_SPOOL_READER rights = {.spool = &j->all};
+    struct side_row right;
+    while (rc == 0 && (rc = next_row(&rights, &right, e)) == 1) {
         right.is.time_ms = 0; /* the pair has the event's time, and its window */
         right.is.window = (struct change_window){0, 0};
         rc = is_there(&right) ? give(j, &event, &right, false, e) : 0;
@@ -364,9 +363,9 @@ static int run_group(void *context, struct group *g, struct error *e)
     reader_init(&in, g->stored.data, g->stored.size);
     j->g = g;
     j->old_right = g->stored.size > 0 ? reader_string(&in) : g->stored;
-    j->changed.count = j->all.count = 0;
+    spool_clear(&j->changed);
+    spool_clear(&j->all);
     j->is_loaded = false;
-    arena_reset(&j->arena);
     struct slice old_left = reader_bytes(&in, reader_left(&in));
     int rc = in.failed ? row_set_damaged(e) : take_right(j, e);
     (void)!bytes_add_string(&g->next, j->right.data, j->right.size);
@@ -450,13 +449,14 @@ static int run(struct stage_chunk *c, struct error *e)
         .id.max = SIZE_MAX / 2,
         .right.max = SIZE_MAX / 2,
     };
+    spool_init(&j.changed, c->h->options.spill_folder);
+    spool_init(&j.all, c->h->options.spill_folder);
     int rc = groups_run(c, run_group, &j, e);
     row_writer_deinit(&j.writer);
     buffer_deinit(&j.id);
     buffer_deinit(&j.right);
-    arena_deinit(&j.arena);
-    memory_free(j.changed.items);
-    memory_free(j.all.items);
+    spool_deinit(&j.changed);
+    spool_deinit(&j.all);
     return rc;
 }
 

@@ -15,7 +15,7 @@
 
 #define ENTRY_BYTES_MAX (LIMIT_RECORD_BYTES_MAX + KIB)
 #define KEPT_BYTES_MAX  (LIMIT_STATE_VALUE_BYTES_MAX - 16) /* the rest is for the lists' headers */
-#define DUE_BYTES_MAX   (4 * MIB)                          /* in memory; more goes to disk */
+#define SORTED_MAX      (8 * MIB)                          /* in memory; more goes to disk */
 /* A bit of a position's partition: sorts a left after the rights of its time. */
 #define IS_LEFT ((uint64_t)1 << 63)
 
@@ -36,22 +36,20 @@ void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_
         .newest.max = ENTRY_BYTES_MAX,
         .waiting.max = KEPT_BYTES_MAX,
         .right_bytes.max = KEPT_BYTES_MAX,
-        .due.max = DUE_BYTES_MAX + ENTRY_BYTES_MAX,
-        .scratch.max = DUE_BYTES_MAX + ENTRY_BYTES_MAX,
+        .scratch.max = ENTRY_BYTES_MAX,
     };
-    spill_init(&l->spill);
-    shuffle_init(&l->sorted, chunk->h->options.spill_folder, 2 * DUE_BYTES_MAX);
+    spool_init(&l->due, chunk->h->options.spill_folder);
+    shuffle_init(&l->sorted, chunk->h->options.spill_folder, SORTED_MAX);
 }
 
 void latest_deinit(struct latest *l)
 {
     buffer_deinit(&l->waiting);
     buffer_deinit(&l->right_bytes);
-    buffer_deinit(&l->due);
+    spool_deinit(&l->due);
     buffer_deinit(&l->scratch);
     buffer_deinit(&l->newest);
     shuffle_deinit(&l->sorted);
-    spill_close(&l->spill);
     memory_free(l->rights);
 }
 
@@ -156,21 +154,6 @@ static int add_group(struct latest *l, struct slice key, const struct entry *lef
 
 /* --- taking records --- */
 
-static int add_due(struct latest *l, const struct entry *left, struct error *e)
-{
-    append(&l->due, left->bytes);
-    if (l->due.size < DUE_BYTES_MAX) {
-        return 0;
-    }
-    char size[sizeof(uint32_t)];
-    bytes_put_u32(size, (uint32_t)l->due.size);
-    int rc = l->spill.fd < 0 ? spill_open(&l->spill, l->chunk->h->options.spill_folder, e) : 0;
-    rc = rc == 0 ? spill_write(&l->spill, size, sizeof size, e) : rc;
-    rc = rc == 0 ? spill_write(&l->spill, l->due.data, l->due.size, e) : rc;
-    buffer_clear(&l->due);
-    return rc;
-}
-
 static void add_waiting(struct latest *l, const struct entry *left)
 {
     append(&l->waiting, left->bytes);
@@ -254,7 +237,7 @@ static int add_entry(struct latest *l, struct slice key, const struct entry *ent
 {
     if (is_left && entry->time_ms < l->due_ms) {
         l->is_changed = l->is_changed || !is_new;
-        return add_due(l, entry, e);
+        return spool_add(&l->due, entry->bytes.data, entry->bytes.size, e);
     }
     int rc = l->was_full || has_room(l, entry) ? 0 : sort_passed(l, e);
     bool is_passed = !is_left && entry->time_ms < l->oldest_ms;
@@ -291,7 +274,7 @@ static int add_stored(struct latest *l, const struct call_key *k, struct error *
 static int open_key(struct latest *l, const struct call_key *k, struct error *e)
 {
     buffer_clear(&l->waiting);
-    buffer_clear(&l->due);
+    spool_clear(&l->due);
     buffer_clear(&l->right_bytes);
     l->waiting_count = 0;
     l->right_count = 0;
@@ -329,59 +312,49 @@ static struct mill_cell read_right(const struct latest *l, uint32_t number)
     return read_entry(buffer_slice(number > 0 ? &l->right_bytes : &l->newest), &from).value;
 }
 
-static int give(struct latest *l, struct slice key, struct slice lefts, struct error *e)
+/* The right of the last pair. The next left often has the same. */
+struct partner {
+    uint32_t number; /* as for read_right; UINT32_MAX: none was read */
+    struct mill_cell value;
+};
+
+static int give(struct latest *l, struct slice key, struct slice entry, struct partner *right,
+                struct error *e)
 {
-    struct mill_cell right = read_right(l, 0);
-    uint32_t right_number = 0; /* its index + 1 */
+    struct entry left = read_entry(entry, &(size_t){0});
+    if (left.bytes.size == 0) {
+        return damaged(e);
+    }
+    uint32_t number = count_until(l, left.time_ms);
+    if (number != right->number) {
+        *right = (struct partner){number, read_right(l, number)};
+    }
+    l->given_ms = larger(l->given_ms, left.time_ms + 1);
+    return add_group(l, key, &left, &right->value, e);
+}
+
+static int give_due(struct latest *l, struct slice key, struct error *e)
+{
+    OWNED_SPOOL_READER due = {.spool = &l->due};
+    struct partner right = {.number = UINT32_MAX};
     int rc = 0;
-    for (size_t at = 0; at < lefts.size && rc == 0;) {
-        struct entry left = read_entry(lefts, &at);
-        if (left.bytes.size == 0) {
-            return damaged(e);
-        }
-        uint32_t number = count_until(l, left.time_ms);
-        if (number != right_number) {
-            right = read_right(l, number);
-            right_number = number;
-        }
-        l->given_ms = larger(l->given_ms, left.time_ms + 1);
-        rc = add_group(l, key, &left, &right, e);
+    while (rc == 0 && (rc = spool_next(&due, e)) == 1) {
+        rc = give(l, key, due.entry, &right, e);
     }
     return rc;
 }
 
-static int sort_lefts(struct latest *l, struct slice key, struct slice lefts, struct error *e)
+static int sort_due(struct latest *l, struct slice key, struct error *e)
 {
+    OWNED_SPOOL_READER due = {.spool = &l->due};
     int rc = 0;
-    for (size_t at = 0; at < lefts.size && rc == 0;) {
-        struct entry left = read_entry(lefts, &at);
+    while (rc == 0 && (rc = spool_next(&due, e)) == 1) {
+        struct entry left = read_entry(due.entry, &(size_t){0});
         rc = left.bytes.size == 0               ? damaged(e)
              : left.bytes.size > KEPT_BYTES_MAX ? add_group(l, key, &left, NULL, e)
                                                 : add_sorted(l, &left, true, e);
     }
     return rc;
-}
-
-/* Call `take` for all due lefts, some at a time. */
-static int each_due(struct latest *l, struct slice key,
-                    int (*take)(struct latest *, struct slice, struct slice, struct error *),
-                    struct error *e)
-{
-    int rc = 0;
-    for (uint64_t at = 0; at < l->spill.size && rc == 0;) {
-        char head[sizeof(uint32_t)] = {0};
-        rc = spill_read(&l->spill, head, sizeof head, at, e);
-        uint32_t size = bytes_get_u32(head);
-        buffer_clear(&l->scratch);
-        rc = rc == 0 && buffer_reserve(&l->scratch, size) != 0 ? damaged(e) : rc;
-        rc = rc == 0 ? spill_read(&l->spill, l->scratch.data, size, at + sizeof head, e) : rc;
-        rc = rc == 0 ? take(l, key, (struct slice){l->scratch.data, size}, e) : rc;
-        at += sizeof head + size;
-    }
-    if (l->spill.size > 0) {
-        spill_reset(&l->spill);
-    }
-    return rc == 0 ? take(l, key, buffer_slice(&l->due), e) : rc;
 }
 
 struct giving {
@@ -397,7 +370,7 @@ static int give_sorted(void *context, struct merge *m, struct error *e)
     while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
         struct slice bytes = {entry->cell.ptr, entry->cell.len};
         bool is_left = (entry->position.partition & IS_LEFT) != 0;
-        rc = is_left ? give(g->l, g->key, bytes, e) : 0;
+        rc = is_left ? give(g->l, g->key, bytes, &(struct partner){.number = UINT32_MAX}, e) : 0;
         if (!is_left) {
             buffer_clear(&g->l->newest);
             append(&g->l->newest, bytes);
@@ -409,7 +382,7 @@ static int give_sorted(void *context, struct merge *m, struct error *e)
 /* Give the pairs of a large key. Its newest passed right stays. */
 static int give_large(struct latest *l, struct slice key, struct error *e)
 {
-    int rc = each_due(l, key, sort_lefts, e);
+    int rc = sort_due(l, key, e);
     rc = rc == 0
              ? shard_read_own(l->chunk->task, &l->sorted, give_sorted, &(struct giving){l, key}, e)
              : rc;
@@ -452,7 +425,7 @@ static int close_key(struct latest *l, struct call_key *k, struct error *e)
     if (!l->is_sorted) {
         qsort(l->rights, l->right_count, sizeof *l->rights, compare_rights);
     }
-    int rc = l->sorted_count > 0 ? give_large(l, k->key, e) : each_due(l, k->key, give, e);
+    int rc = l->sorted_count > 0 ? give_large(l, k->key, e) : give_due(l, k->key, e);
     /* Without input, and at the end of the input, the watermark moves only as far as given_ms. */
     uint32_t passed = count_until(l, larger(l->given_ms, l->oldest_ms));
     l->reached_ms = larger(l->reached_ms, l->given_ms);

@@ -26,7 +26,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/spill.h"
+#include "base/spool.h"
 #include "operators/state/calls.h"
 
 struct latest_right {
@@ -51,8 +51,7 @@ struct latest {
     uint64_t next_ms;
     struct buffer waiting; /**< entries */
     uint32_t waiting_count;
-    struct buffer due;  /**< entries */
-    struct spill spill; /**< earlier due entries, in blocks: size u32, entries */
+    struct spool due; /**< entries */
     struct buffer right_bytes;
     struct latest_right *rights;
     uint32_t right_count;
@@ -62,7 +61,7 @@ struct latest {
     uint64_t sorted_count;      /**< above 0: the key is large */
     struct mill_shuffle sorted; /**< entries, by time */
     struct buffer newest;       /**< the last right entry that was read from `sorted` */
-    struct buffer scratch;      /**< an entry; a block; the state */
+    struct buffer scratch;      /**< an entry; the state */
 };
 
 void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_rules *rules);
