@@ -6,112 +6,149 @@
  */
 #include "operators/joins/join_form.h"
 
+#include <math.h>
+
 #include "base/text.h"
-#include "operators/joins/join_kept.h"
-#include "operators/joins/join_show.h"
+#include "operators/joins/join_parts.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/stage/state_form.h"
 
-#define RECORDS_BYTES_MAX ((size_t)LIMIT_STATE_VALUE_BYTES_MAX * 3)
+#define SHOWN_BRIEF 100 /* records of a side */
 
-/* Append the records of the parts and then of the header to `into`. */
-static int read_records(const struct state_subject *s, const struct key_state *k,
-                        struct join_header *h, struct buffer *into, struct error *e)
+/* Goes through the records of a key that have not expired: its parts, and then its header. */
+struct walk {
+    const struct state_subject *s;
+    struct join_header header;
+    struct join_parts parts;
+    double closed_ms;
+    uint32_t next; /* part */
+    struct buffer part;
+    struct slice records;
+    size_t at;
+    bool counts_only[2]; /* by side: parts without expired records are not read... */
+    uint64_t skipped[2]; /* ...and have so many records */
+};
+
+static int walk_open(struct walk *w, const struct state_subject *s, const struct key_state *k,
+                     struct error *e)
 {
-    OWNED_BUFFER part = {.max = RECORDS_BYTES_MAX};
-    int rc = join_header_read(k->items[0].value, h, e);
-    if (rc != 0) {
-        return rc;
-    }
-    for (uint32_t i = 0; i < h->part_count; i++) {
-        struct key_item item = key_item_at(AREA_PART, h->parts[i].number, k->key);
-        rc = state_get(STATE_OF_SUBJECT(s, k->group), item, &part, e);
-        if (rc != 1) {
-            return rc < 0 ? rc
-                          : error_set(e, MILL_EIO,
-                                      "%s: the state of a key changed while it was read", s->name);
-        }
-        (void)!buffer_append(into, part.data, part.size);
-    }
-    (void)!buffer_append(into, h->loose.data, h->loose.size);
-    return into->failed ? state_form_damaged(s, e) : 0;
+    *w = (struct walk){.s = s, .part.max = SIZE_MAX / 2};
+    join_parts_init(&w->parts, STATE_OF_SUBJECT(s, k->group), NULL);
+    w->parts.key = k->key;
+    int rc = join_header_read(k->items[0].value, &w->header, e);
+    w->closed_ms = fmax(w->header.closed_ms, (double)s->watermark_ms);
+    return rc;
 }
 
-/* @return the number of records shown, or an error */
-static int add_side(const struct state_subject *s, struct slice records, uint8_t side,
-                    double closed_ms, struct buffer *into, struct error *e)
+static void walk_close(struct walk *w)
+{
+    join_header_deinit(&w->header);
+    join_parts_deinit(&w->parts);
+    buffer_deinit(&w->part);
+}
+
+static int walk_to_part(struct walk *w, uint32_t i, struct error *e)
+{
+    if (i == w->header.part_count) {
+        w->records = w->header.loose;
+        w->at = 0;
+        return 0;
+    }
+    const struct join_part *p = &w->header.parts[i];
+    if (w->counts_only[p->side] && p->least_ms > w->closed_ms) {
+        w->skipped[p->side] += p->count;
+        return 0;
+    }
+    int rc = join_parts_get(&w->parts, p, &w->part, e);
+    w->records = buffer_slice(&w->part);
+    w->at = 0;
+    return rc != 0 ? rc
+                   : error_set(e, MILL_EIO, "%s: the state of a key changed while it was read",
+                               w->s->name);
+}
+
+/* @return 1; 0 at the end; an error */
+static int walk_next(struct walk *w, struct join_record *r, struct error *e)
+{
+    int rc = 0;
+    while (rc >= 0) {
+        rc = join_record_next(w->records, &w->at, r, e);
+        if ((rc == 1 && r->until_ms > w->closed_ms) ||
+            (rc == 0 && w->next > w->header.part_count)) {
+            break;
+        }
+        rc = rc == 0 ? walk_to_part(w, w->next++, e) : rc;
+    }
+    return rc;
+}
+
+static int add_record(const struct state_subject *s, const struct join_record *r,
+                      struct buffer *into, struct error *e)
 {
     /* On a side that is never given alone, is_matched depends on which record came first. */
-    bool gives_lonely = text_starts_with(s->kind, "full_") ||
-                        text_starts_with(s->kind, side == 0 ? "left_" : "right_");
-    OWNED_BUFFER list = {.max = into->max};
-    struct join_record r = {0};
-    size_t at = 0;
-    int count = 0;
-    int rc = 0;
-    while ((rc = join_record_next(records, &at, &r, e)) == 1) {
-        if (r.side != side || !(r.until_ms > closed_ms)) {
-            continue;
-        }
-        count++;
-        bool is_matched = r.is_matched && gives_lonely;
-        mill_pack_map(&list, 2u + is_matched);
-        if (is_matched) {
-            msgpack_add_name(&list, "matched");
-            mill_pack_boolean(&list, true);
-        }
-        msgpack_add_number(&list, "time", r.time_ms);
-        msgpack_add_name(&list, "value");
-        if (!state_form_add_value(r.value, &list)) {
-            return state_form_damaged(s, e);
-        }
+    bool is_matched =
+        r->is_matched && (text_starts_with(s->kind, "full_") ||
+                          text_starts_with(s->kind, r->side == 0 ? "left_" : "right_"));
+    mill_pack_map(into, 2u + is_matched);
+    if (is_matched) {
+        msgpack_add_name(into, "matched");
+        mill_pack_boolean(into, true);
     }
-    msgpack_add_name(into, side == 0 ? "left" : "right");
-    state_form_add_list(&list, (uint32_t)count, into);
-    return rc < 0 ? rc : count;
+    msgpack_add_number(into, "time", r->time_ms);
+    msgpack_add_name(into, "value");
+    return state_form_add_value(r->value, into) || into->failed ? 0 : state_form_damaged(s, e);
 }
 
 static int show(const struct state_subject *s, const struct key_state *k, struct state_shown *into,
                 struct error *e)
 {
-    struct join_header h;
-    OWNED_BUFFER records = {.max = RECORDS_BYTES_MAX};
-    int rc = read_records(s, k, &h, &records, e);
-    if (rc != 0) {
-        return rc;
+    OWNED_BUFFER left = {.max = into->value.max};
+    OWNED_BUFFER right = {.max = into->value.max};
+    uint32_t counts[] = {0, 0};
+    struct join_record r = {0};
+    struct walk w;
+    int rc = walk_open(&w, s, k, e);
+    while (rc >= 0 && (rc = walk_next(&w, &r, e)) == 1) {
+        if (w.counts_only[r.side]) {
+            w.skipped[r.side]++;
+            continue;
+        }
+        rc = add_record(s, &r, r.side == 0 ? &left : &right, e);
+        w.counts_only[r.side] =
+            ++counts[r.side] == SHOWN_BRIEF && s->is_brief && !s->shows_all_rows;
     }
-    if (s->is_brief) {
-        join_show(buffer_slice(&records), h.closed_ms, &into->value);
-        return 0;
+    if (counts[0] + counts[1] > 0) {
+        mill_pack_map(&into->value, 2);
+        msgpack_add_name(&into->value, "left");
+        state_form_add_list(&left, counts[0], &into->value);
+        msgpack_add_name(&into->value, "right");
+        state_form_add_list(&right, counts[1], &into->value);
     }
-    double closed_ms =
-        (double)s->watermark_ms > h.closed_ms ? (double)s->watermark_ms : h.closed_ms;
-    mill_pack_map(&into->value, 2);
-    int left = add_side(s, buffer_slice(&records), 0, closed_ms, &into->value, e);
-    int right =
-        left < 0 ? left : add_side(s, buffer_slice(&records), 1, closed_ms, &into->value, e);
-    if (left == 0 && right == 0) {
-        buffer_clear(&into->value);
+    for (uint32_t side = 0; side < 2; side++) {
+        if (w.skipped[side] > 0) {
+            mill_pack_number(state_shown_more(into, side == 0 ? "more_left" : "more_right"),
+                             (double)w.skipped[side]);
+        }
     }
-    return right < 0 ? right : 0;
+    walk_close(&w);
+    return rc;
 }
 
 static int detach(const struct state_subject *s, const struct key_state *k, struct key_items *into,
                   struct error *e)
 {
-    struct join_header h;
-    struct join_record r;
-    OWNED_BUFFER records = {.max = RECORDS_BYTES_MAX};
     OWNED_BUFFER value = {.max = SIZE_MAX / 2};
-    size_t at = 0;
-    int rc = read_records(s, k, &h, &records, e);
-    h.part_count = 0;
-    rc = rc == 0 ? join_header_add(&value, &h) : rc;
-    while (rc == 0 && (rc = join_record_next(buffer_slice(&records), &at, &r, e)) == 1) {
-        bool is_open = r.until_ms > h.closed_ms && r.until_ms > (double)s->watermark_ms;
+    struct join_record r;
+    struct walk w;
+    int rc = walk_open(&w, s, k, e);
+    struct join_header alone = w.header;
+    alone.part_count = 0;
+    rc = rc == 0 ? join_header_add(&value, &alone) : rc;
+    while (rc == 0 && (rc = walk_next(&w, &r, e)) == 1) {
         r.position = (struct input_position){0}; /* it means nothing in another job */
-        rc = is_open ? join_record_add(&value, &r) : 0;
+        rc = join_record_add(&value, &r);
     }
+    walk_close(&w);
     struct key_item item = key_state_item(k, AREA_VALUE, 0, buffer_slice(&value));
     key_items_add(into, &item);
     return rc;
@@ -119,14 +156,18 @@ static int detach(const struct state_subject *s, const struct key_state *k, stru
 
 static int follow(struct state_change *c, const struct key_state *k, bool is_put, struct error *e)
 {
-    struct join_header h;
+    OWNED_JOIN_HEADER h = {0};
     int rc = join_header_read(k->items[0].value, &h, e);
     if (rc != 0 || (is_put && h.part_count > 0)) {
         return state_form_damaged(c->subject, e);
     }
+    struct join_parts parts;
+    join_parts_init(&parts, &c->at, NULL);
+    parts.key = k->key;
     for (uint32_t i = 0; i < h.part_count; i++) {
-        state_remove(&c->at, key_item_at(AREA_PART, h.parts[i].number, k->key));
+        join_parts_remove(&parts, &h.parts[i]);
     }
+    join_parts_deinit(&parts);
     return 0;
 }
 

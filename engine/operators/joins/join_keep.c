@@ -1,13 +1,12 @@
 #include "operators/joins/join_keep.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/check.h"
+#include "base/failpoint.h"
 
-#define LOOSE_MAX   1024 /* bytes of records in a header, which is written with each change */
-#define PART_MAX    MIB  /* a larger part stays as it is */
-#define PASSING_MAX (LIMIT_STATE_VALUE_BYTES_MAX + JOIN_SLICE_BYTES)
+#define LOOSE_MAX     1024 /* bytes of records in a header, which is written with each change */
+#define PART_BYTES(k) ((k)->memory_bytes / 16) /* a part of this size takes no more records */
 /* Least delay before a key that only the clock has passed is due again. */
 #define AGAIN_MS 60000
 #define TIME_MAX ((int64_t)1 << 52) /* the year 144000; later times never come */
@@ -55,11 +54,15 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, uint32_t keys_max
         .sure_ms = (double)sure_of(c->task),
         .reach_ms = (double)due_ms,
         .is_end = c->task->watermark_ms == WATERMARK_END,
+        .memory_bytes = failpoint_limit("TIDEMILL_TEST_JOIN_BYTES", LIMIT_STATE_VALUE_BYTES_MAX),
+        .kept_bytes_max = failpoint_limit("TIDEMILL_TEST_JOIN_KEPT_BYTES", JOIN_KEPT_BYTES_MAX),
     };
     struct value_life life = join_keep_life(c->stage, c->task);
     state_values_init(&k->values, c, &join_value_type, keys_max);
     arena_init(&k->arena);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
+    buffer_init(&k->page, k->value.max);
+    join_parts_init(&k->parts, STATE_OF(c->task), c->h->options.spill_folder);
     return state_values_begin(&k->values, (uint64_t)(due_ms + 1), &life, e);
 }
 
@@ -68,6 +71,9 @@ void join_keep_deinit(struct join_keep *k)
     state_values_deinit(&k->values);
     arena_deinit(&k->arena);
     buffer_deinit(&k->value);
+    buffer_deinit(&k->page);
+    join_parts_deinit(&k->parts);
+    join_header_deinit(&k->header);
     memory_free(k->sides[0].records);
     memory_free(k->sides[1].records);
 }
@@ -91,23 +97,22 @@ static void adopt_within(struct join_keep *k)
     h->closed_ms += k->longer_ms;
     for (uint32_t i = 0; i < h->part_count; i++) {
         h->parts[i].last_ms += k->longer_ms;
+        h->parts[i].is_stale = true;
     }
-    k->is_stale = UINT64_MAX;
     k->is_changed = true;
 }
 
 int join_keep_begin(struct join_keep *k, struct slice key, struct stored_value stored,
                     struct error *e)
 {
-    k->key = key;
+    k->key = k->parts.key = key;
     k->due_ms = k->sure_ms;
     k->stored = stored;
     k->exists = stored.exists && !stored.is_in_slice;
     k->sides[0].count = k->sides[1].count = 0;
-    k->passing = 0;
     k->passed_ms = (double)INFINITY;
-    k->is_changed = false;
-    k->is_read = k->is_stale = 0;
+    k->is_changed = k->is_paged = false;
+    k->pieces[0] = k->pieces[1] = 0;
     k->header.indexed_ms = k->header.part_count = 0;
     k->header.closed_ms = k->header.within_ms = -1;
     k->header.loose = (struct slice){"", 0};
@@ -116,7 +121,7 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct stored_value s
     adopt_within(k);
     k->bytes = k->header.loose.size;
     for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
-        k->bytes += k->header.parts[i].size;
+        k->bytes += k->header.parts[i].last_ms > k->sure_ms ? k->header.parts[i].size : 0;
     }
     return rc;
 }
@@ -136,10 +141,10 @@ static bool is_open(const struct join_keep *k, double until_ms)
     return until_ms > k->header.closed_ms && (gives_lonely || until_ms > k->before_ms);
 }
 
-/* Whether a stored record may still be kept after the epoch. */
-static bool stays(const struct join_keep *k, double until_ms)
+/* The epoch spills only records that are still kept. */
+static bool is_part_open(const struct join_keep *k, const struct join_part *p)
 {
-    return is_open(k, until_ms) && until_ms > k->sure_ms;
+    return p->is_spilled || is_open(k, p->last_ms);
 }
 
 static void add(struct join_keep *k, const struct join_record *r)
@@ -149,73 +154,44 @@ static void add(struct join_keep *k, const struct join_record *r)
     all->records[all->count++] = *r;
 }
 
-static int add_stored(struct join_keep *k, struct slice records, uint64_t part, struct error *e)
+int join_keep_read(struct join_keep *k, uint32_t part, struct buffer *into, struct join_reading *r,
+                   struct error *e)
 {
-    size_t at = 0;
-    struct join_record r;
-    int rc = 0;
-    while ((rc = join_record_next(records, &at, &r, e)) == 1) {
-        r.until_ms += k->longer_ms;
-        r.part = part;
-        if (is_open(k, r.until_ms)) {
-            add(k, &r);
-        }
-        if (!stays(k, r.until_ms)) {
-            k->bytes -= join_record_size(&r);
-        }
-    }
-    return rc;
-}
-
-/* Read a part into k->value. */
-static int get_part(struct join_keep *k, const struct join_part *p, struct error *e)
-{
-    int rc =
-        state_get(STATE_OF(k->c->task), key_item_at(AREA_PART, p->number, k->key), &k->value, e);
+    int rc = join_parts_get(&k->parts, &k->header.parts[part], into, e);
+    *r = (struct join_reading){buffer_slice(into), .part = part};
     if (rc == 0) {
         return error_set(e, MILL_ECORRUPT, "records that a join keeps are missing");
     }
     return rc < 0 ? rc : 0;
 }
 
+int join_keep_next(const struct join_keep *k, struct join_reading *r, struct error *e)
+{
+    bool is_spilled = r->part != JOIN_LOOSE && k->header.parts[r->part].is_spilled;
+    int rc = 0;
+    while ((rc = join_record_next(r->bytes, &r->at, &r->record, e)) == 1) {
+        r->record.part = r->part;
+        r->record.until_ms += is_spilled ? 0 : k->longer_ms;
+        if (is_spilled || is_open(k, r->record.until_ms)) {
+            break;
+        }
+    }
+    return rc;
+}
+
 static int read_part(struct join_keep *k, uint32_t i, struct error *e)
 {
-    const struct join_part *p = &k->header.parts[i];
-    int rc = get_part(k, p, e);
+    struct join_reading r;
+    int rc = join_keep_read(k, i, &k->page, &r, e);
     if (rc != 0) {
         return rc;
     }
-    k->is_read |= (uint64_t)1 << i;
-    char *bytes = arena_copy(&k->arena, k->value.data, k->value.size);
-    return add_stored(k, (struct slice){bytes, k->value.size}, p->number, e);
-}
-
-/*
- * Whether a new part of `size` bytes absorbs the older part `i`. So a side has few parts, each at
- * least twice as large as the next.
- */
-static bool is_absorbed(const struct join_keep *k, uint32_t i, size_t size)
-{
-    const struct join_part *p = &k->header.parts[i];
-    bool is_full = k->header.part_count >= JOIN_PARTS_MAX - 2;
-    return is_full || (p->size < 2 * size && p->size + size <= PART_MAX);
-}
-
-/* Returns a bit for each part that `size` bytes of new records of a side absorb. */
-static uint64_t find_absorbed(const struct join_keep *k, uint8_t side, size_t size)
-{
-    uint64_t found = 0;
-    for (uint32_t i = k->header.part_count; i-- > 0 && size > 0;) {
-        const struct join_part *p = &k->header.parts[i];
-        if (p->side == side && !is_absorbed(k, i, size)) {
-            break;
-        }
-        if (p->side == side) {
-            found |= (uint64_t)1 << i;
-            size += p->size;
-        }
+    k->header.parts[i].is_read = true;
+    r.bytes.data = k->is_paged ? r.bytes.data : arena_copy(&k->arena, r.bytes.data, r.bytes.size);
+    while ((rc = join_keep_next(k, &r, e)) == 1) {
+        add(k, &r.record);
     }
-    return found;
+    return rc;
 }
 
 /* Whether `time_ms` is after the end of the input as noted so far (note_end). */
@@ -224,100 +200,67 @@ static bool is_later(const struct join_keep *k, double time_ms)
     return time_ms > (double)k->c->h->stages[k->c->task->stage].window_end;
 }
 
-static bool may_meet(const struct join_part *p, const struct join_coming *coming)
+bool join_keep_may_meet(const struct join_keep *k, const struct join_part *p,
+                        const struct join_reach *reach)
 {
-    const struct join_reach *reach = &coming->reach[1 - p->side];
-    return coming->count[1 - p->side] > 0 && p->to_ms >= reach->from_ms &&
-           p->from_ms <= reach->to_ms && p->last_ms >= reach->until_ms;
+    return p->to_ms >= reach->from_ms && p->from_ms <= reach->to_ms &&
+           p->last_ms >= reach->until_ms && is_part_open(k, p);
+}
+
+bool join_keep_is_part_due(const struct join_keep *k, const struct join_part *p)
+{
+    bool may_end = k->is_end && is_later(k, p->last_ms) && !is_open(k, p->least_ms);
+    return (p->lonely_ms <= k->reach_ms || may_end || p->is_stale) && is_part_open(k, p);
+}
+
+static bool is_needed(const struct join_keep *k, uint32_t i, const struct join_coming *coming)
+{
+    const struct join_part *p = &k->header.parts[i];
+    return (coming->count[1 - p->side] > 0 &&
+            join_keep_may_meet(k, p, &coming->reach[1 - p->side])) ||
+           join_keep_is_part_due(k, p);
+}
+
+static int page_out(struct join_keep *k, struct error *e);
+
+/* An imported key has all its records in its header, however many they are. */
+static int read_loose(struct join_keep *k, struct error *e)
+{
+    struct join_reading r = {k->header.loose, .part = JOIN_LOOSE};
+    size_t paged = 0;
+    int rc = 0;
+    while (rc == 0 && (rc = join_keep_next(k, &r, e)) == 1) {
+        bool is_full = k->is_paged && r.at - paged > JOIN_SLICE_BYTES(k);
+        add(k, &r.record);
+        paged = is_full ? r.at : paged;
+        rc = is_full ? page_out(k, e) : 0;
+    }
+    return rc == 0 && k->is_paged ? page_out(k, e) : rc;
 }
 
 int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct error *e)
 {
-    size_t loose = k->header.loose.size; /* an upper bound: some loose records may expire */
-    bool has_part = loose + coming->kept[0] + coming->kept[1] > LOOSE_MAX;
-    uint64_t absorbed = 0;
-    for (uint8_t side = 0; side < 2 && has_part; side++) {
-        absorbed |= find_absorbed(k, side, coming->kept[side] + loose);
+    if (!k->stored.exists) {
+        return 0;
     }
-    bool is_tight = k->bytes + coming->kept[0] + coming->kept[1] > LIMIT_STATE_VALUE_BYTES_MAX;
-    int rc = 0;
-    for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
+    size_t needed[] = {0,
+                       k->header.loose.size}; /* bytes in parts with expired records, and without */
+    for (uint32_t i = 0; i < k->header.part_count; i++) {
         const struct join_part *p = &k->header.parts[i];
-        bool frees_room = is_tight && !stays(k, p->least_ms) && stays(k, p->last_ms);
-        bool may_end = k->is_end && is_later(k, p->last_ms) && !is_open(k, p->least_ms);
-        bool is_needed = may_meet(p, coming) || p->lonely_ms <= k->reach_ms || frees_room ||
-                         may_end || ((absorbed | k->is_stale) >> i & 1) != 0;
-        if (is_needed && is_open(k, p->last_ms)) {
-            rc = read_part(k, i, e);
-        } else if (!stays(k, p->last_ms)) {
-            k->bytes -= p->size;
-        }
+        needed[is_open(k, p->least_ms)] += is_needed(k, i, coming) ? p->size : 0;
     }
-    return rc == 0 ? add_stored(k, k->header.loose, JOIN_LOOSE, e) : rc;
-}
-
-static int add_unread(const struct join_keep *k, const struct join_reach *times,
-                      struct join_list_of_side *into, struct error *e)
-{
-    size_t at = 0;
-    struct join_record r;
+    k->is_paged = needed[1] > k->memory_bytes || needed[0] + needed[1] > 2 * k->memory_bytes;
     int rc = 0;
-    while ((rc = join_record_next(buffer_slice(&k->value), &at, &r, e)) == 1) {
-        if (r.time_ms >= times->from_ms && r.time_ms <= times->to_ms &&
-            is_open(k, r.until_ms + k->longer_ms)) {
-            r.value = (struct slice){NULL, 0};
-            into->records = memory_room(into->records, into->count, &into->capacity, sizeof r);
-            into->records[into->count++] = r;
-        }
+    for (uint32_t i = 0; i < k->header.part_count && !k->is_paged && rc == 0; i++) {
+        rc = is_needed(k, i, coming) ? read_part(k, i, e) : 0;
     }
-    return rc;
-}
-
-int join_keep_find_unread(struct join_keep *k, uint8_t side, const struct join_reach *times,
-                          struct join_list_of_side *into, struct error *e)
-{
-    int rc = 0;
-    for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
-        const struct join_part *p = &k->header.parts[i];
-        if (p->side == side && (k->is_read >> i & 1) == 0 && is_open(k, p->last_ms) &&
-            p->to_ms >= times->from_ms && p->from_ms <= times->to_ms) {
-            rc = get_part(k, p, e);
-            rc = rc == 0 ? add_unread(k, times, into, e) : rc;
-        }
-    }
-    return rc;
-}
-
-bool join_keep_has_room(const struct join_keep *k, const struct join_record *r)
-{
-    return r->until_ms <= k->sure_ms
-               ? k->passing < PASSING_MAX
-               : k->bytes + join_record_size(r) <= LIMIT_STATE_VALUE_BYTES_MAX;
+    return rc == 0 ? read_loose(k, e) : rc;
 }
 
 void join_keep_add(struct join_keep *k, const struct join_record *r)
 {
-    *(r->until_ms <= k->sure_ms ? &k->passing : &k->bytes) += join_record_size(r);
     k->is_changed = k->is_changed || r->until_ms > k->due_ms;
     add(k, r);
-}
-
-void join_keep_pass(struct join_keep *k, double until_ms, struct arena *into)
-{
-    for (struct join_list_of_side *all = k->sides; all < k->sides + 2; all++) {
-        uint32_t count = all->count;
-        all->count = 0;
-        for (uint32_t i = 0; i < count; i++) {
-            struct join_record r = all->records[i];
-            if (r.until_ms <= until_ms) {
-                k->passing -= r.is_new ? join_record_size(&r) : 0;
-                k->passed_ms = fmin(k->passed_ms, r.until_ms);
-                continue;
-            }
-            r.value.data = r.is_new ? arena_copy(into, r.value.data, r.value.size) : r.value.data;
-            all->records[all->count++] = r;
-        }
-    }
 }
 
 void join_keep_match(struct join_keep *k, struct join_record *r)
@@ -330,27 +273,23 @@ void join_keep_match(struct join_keep *k, struct join_record *r)
         k->is_changed = k->is_changed || !r->is_new;
         return;
     }
-    for (uint32_t i = 0; i < k->header.part_count; i++) {
-        k->is_stale |= k->header.parts[i].number == r->part ? (uint64_t)1 << i : 0;
-    }
+    k->header.parts[r->part].is_stale = true;
 }
 
-/* --- writing --- */
+/* --- writing parts --- */
 
 static struct join_part no_part(uint8_t side)
 {
-    return (struct join_part){.side = side,
-                              .least_ms = (double)INFINITY,
-                              .last_ms = -(double)INFINITY,
-                              .lonely_ms = (double)INFINITY,
-                              .from_ms = (double)INFINITY,
-                              .to_ms = -(double)INFINITY};
+    struct join_part p = {.side = side};
+    join_part_clear(&p);
+    return p;
 }
 
-/* Update a part's count and time bounds for one more record. */
+/* Update a part's size, count and time bounds for one more record. */
 static void widen(const struct join_keep *k, struct join_part *p, const struct join_record *r)
 {
     bool is_lonely = !r->is_matched && k->gives_lonely[r->side];
+    p->size += (uint32_t)join_record_size(r);
     p->count++;
     p->from_ms = r->time_ms < p->from_ms ? r->time_ms : p->from_ms;
     p->to_ms = r->time_ms > p->to_ms ? r->time_ms : p->to_ms;
@@ -359,93 +298,227 @@ static void widen(const struct join_keep *k, struct join_part *p, const struct j
     p->lonely_ms = is_lonely ? fmin(p->lonely_ms, r->until_ms) : p->lonely_ms;
 }
 
-/*
- * Collect the unexpired records of p->side that are in the parts numbered `from` to `to`;
- * JOIN_LOOSE is the last number. Adds their count and times to `p`.
- * @param into  gets the records; NULL: they are only counted
- * @return their size in bytes
- */
-static size_t collect(const struct join_keep *k, struct join_part *p, uint64_t from, uint64_t to,
-                      struct buffer *into)
+/* Returns where the records of a part begin. A side has them in the order of their parts. */
+static uint32_t find_first(const struct join_list_of_side *all, uint32_t part)
 {
-    const struct join_list_of_side *all = &k->sides[p->side];
-    size_t size = 0;
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct join_record *r = &all->records[i];
-        if (r->until_ms <= k->due_ms || r->part < from || r->part > to) {
-            continue;
+    uint32_t low = 0;
+    for (uint32_t high = all->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        if (all->records[middle].part < part) {
+            low = middle + 1;
+        } else {
+            high = middle;
         }
+    }
+    return low;
+}
+
+/* Add a record to a part, unless it has expired. A paged key may still need it then.
+ * @param into  gets its bytes; NULL: it is only counted */
+static void collect_one(const struct join_keep *k, struct join_part *p, const struct join_record *r,
+                        struct buffer *into)
+{
+    if (k->is_paged || r->until_ms > k->due_ms) {
         int rc = into == NULL ? 0 : join_record_add(into, r);
         check(rc == 0);
-        size += join_record_size(r);
         widen(k, p, r);
     }
-    return size;
 }
 
-static void remove_part(struct join_keep *k, uint32_t i)
+/* The same, for all records of p->side that are in a part. */
+static void collect(const struct join_keep *k, struct join_part *p, uint32_t part,
+                    struct buffer *into)
 {
-    struct join_header *h = &k->header;
-    state_remove(STATE_OF(k->c->task), key_item_at(AREA_PART, h->parts[i].number, k->key));
-    uint64_t below = ((uint64_t)1 << i) - 1;
-    k->is_read = (k->is_read & below) | (k->is_read >> 1 & ~below);
-    k->is_stale = (k->is_stale & below) | (k->is_stale >> 1 & ~below);
-    memmove(&h->parts[i], &h->parts[i + 1], (h->part_count - i - 1) * sizeof *h->parts);
-    h->part_count--;
+    const struct join_list_of_side *all = &k->sides[p->side];
+    for (uint32_t i = find_first(all, part); i < all->count && all->records[i].part == part; i++) {
+        collect_one(k, p, &all->records[i], into);
+    }
+}
+
+/* Write k->value as a part. */
+static int put_part(struct join_keep *k, struct join_part *p, struct error *e)
+{
     k->is_changed = true;
+    p->is_stale = false;
+    if (p->size == 0) {
+        join_parts_remove(&k->parts, p);
+    } else if (k->is_paged) {
+        return join_parts_spill(&k->parts, p, buffer_slice(&k->value), e);
+    } else {
+        join_parts_put(&k->parts, p, buffer_slice(&k->value));
+    }
+    return 0;
 }
 
-static struct join_part write_part(struct join_keep *k, uint8_t side, uint64_t number,
-                                   uint64_t from, uint64_t to)
+static int rewrite_part(struct join_keep *k, uint32_t i, struct error *e)
 {
-    struct join_part p = no_part(side);
+    struct join_part *p = &k->header.parts[i];
     buffer_clear(&k->value);
-    p.size = (uint32_t)collect(k, &p, from, to, &k->value);
-    p.number = number;
-    state_put(STATE_OF(k->c->task), key_item_at(AREA_PART, number, k->key),
-              buffer_slice(&k->value));
-    k->is_changed = true;
-    return p;
+    join_part_clear(p);
+    collect(k, p, i, &k->value);
+    return put_part(k, p, e);
 }
 
 /* Remove the parts whose records have all expired, and update the parts that have changed. */
-static void renew_parts(struct join_keep *k)
+static int renew_parts(struct join_keep *k, struct error *e)
 {
-    for (uint32_t i = k->header.part_count; i-- > 0;) {
+    int rc = 0;
+    for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
         struct join_part *p = &k->header.parts[i];
-        bool is_given = p->lonely_ms <= k->due_ms;
         if (p->last_ms <= k->due_ms) {
-            remove_part(k, i);
-        } else if ((k->is_stale >> i & 1) != 0) {
-            *p = write_part(k, p->side, p->number, p->number, p->number);
-        } else if (is_given) {
-            p->lonely_ms = (double)INFINITY;
-            p->count = 0;
-            (void)collect(k, p, p->number, p->number, NULL);
+            join_parts_remove(&k->parts, p);
             k->is_changed = true;
+        } else if (p->is_stale) {
+            rc = rewrite_part(k, i, e);
+        } else if (p->lonely_ms <= k->due_ms) {
+            struct join_part left = no_part(p->side);
+            collect(k, &left, i, NULL);
+            p->lonely_ms = left.lonely_ms;
+            p->count = left.count;
+            k->is_changed = true;
+        }
+    }
+    return rc;
+}
+
+/*
+ * A new part of `size` bytes absorbs the last parts of its side while they are small. So each part
+ * is about full, or at least twice as large as the next.
+ * @return the first part that is absorbed; JOIN_LOOSE: none
+ */
+static uint32_t find_absorbed(const struct join_keep *k, uint8_t side, size_t size)
+{
+    uint32_t first = JOIN_LOOSE;
+    for (uint32_t i = k->header.part_count; i-- > 0 && size > 0;) {
+        const struct join_part *p = &k->header.parts[i];
+        if (p->side != side || p->size == 0) {
+            continue;
+        }
+        if (p->size >= 2 * size || p->size + size > PART_BYTES(k)) {
+            break;
+        }
+        first = i;
+        size += p->size;
+    }
+    return first;
+}
+
+/* Move the records of an older part to the new one in k->value. */
+static int absorb(struct join_keep *k, uint32_t i, struct join_part *into, struct error *e)
+{
+    struct join_part *p = &k->header.parts[i];
+    int rc = 0;
+    if (p->is_read) {
+        collect(k, into, i, &k->value);
+    } else if (is_part_open(k, p)) {
+        struct join_reading r;
+        rc = join_keep_read(k, i, &k->page, &r, e);
+        while (rc >= 0 && (rc = join_keep_next(k, &r, e)) == 1) {
+            collect_one(k, into, &r.record, &k->value);
+        }
+    }
+    join_parts_remove(&k->parts, p);
+    return rc;
+}
+
+/* Write a side's loose records to new parts, together with the records of smaller parts. */
+static int add_parts(struct join_keep *k, uint8_t side, size_t size, struct error *e)
+{
+    const struct join_list_of_side *all = &k->sides[side];
+    struct join_part p = no_part(side);
+    int rc = 0;
+    buffer_clear(&k->value);
+    for (uint32_t i = find_absorbed(k, side, size); i < k->header.part_count && rc == 0; i++) {
+        rc = k->header.parts[i].side == side ? absorb(k, i, &p, e) : 0;
+    }
+    for (uint32_t i = find_first(all, JOIN_LOOSE); i < all->count && rc == 0; i++) {
+        collect_one(k, &p, &all->records[i], &k->value);
+        if (p.size > PART_BYTES(k) || (p.size > 0 && i + 1 == all->count)) {
+            p.number = state_part_time(k->c->h->epoch.number, side);
+            p.piece = k->pieces[side]++;
+            rc = put_part(k, &p, e);
+            join_header_add_part(&k->header, p);
+            p = no_part(side);
+            buffer_clear(&k->value);
+        }
+    }
+    return rc;
+}
+
+/* --- large and paged keys --- */
+
+/* Move all records in memory to parts. */
+static int page_out(struct join_keep *k, struct error *e)
+{
+    int rc = 0;
+    k->is_paged = k->is_changed = true;
+    for (uint32_t i = 0; i < k->header.part_count && rc == 0; i++) {
+        rc = k->header.parts[i].is_read ? rewrite_part(k, i, e) : 0;
+        k->header.parts[i].is_read = false;
+    }
+    for (uint8_t side = 0; side < 2 && rc == 0; side++) {
+        struct join_part loose = no_part(side);
+        collect(k, &loose, JOIN_LOOSE, NULL);
+        rc = add_parts(k, side, loose.size, e);
+        k->sides[side].count = 0;
+    }
+    return rc;
+}
+
+static void drop_expired(struct join_keep *k, double until_ms)
+{
+    for (struct join_list_of_side *all = k->sides; all < k->sides + 2; all++) {
+        uint32_t count = all->count;
+        all->count = 0;
+        for (uint32_t i = 0; i < count; i++) {
+            if (all->records[i].until_ms <= until_ms) {
+                k->passed_ms = fmin(k->passed_ms, all->records[i].until_ms);
+            } else {
+                all->records[all->count++] = all->records[i];
+            }
         }
     }
 }
 
-/* Write a side's loose records to a new part, together with the records of smaller parts. */
-static void add_part(struct join_keep *k, uint8_t side, size_t size)
+int join_keep_pass(struct join_keep *k, double until_ms, struct arena *into, struct error *e)
 {
-    uint64_t number = state_part_time(k->c->h->epoch.number, side);
-    uint64_t from = JOIN_LOOSE;
-    uint64_t absorbed = find_absorbed(k, side, size);
-    for (uint32_t i = k->header.part_count; i-- > 0;) {
-        bool is_one = (absorbed >> i & 1) != 0;
-        if (k->header.parts[i].side == side && (!is_one || (k->is_read >> i & 1) == 0)) {
-            break;
-        }
-        if (is_one) {
-            from = k->header.parts[i].number;
-            remove_part(k, i);
+    size_t staying = 0;
+    size_t passing = 0; /* new records that expire in this epoch */
+    drop_expired(k, until_ms);
+    for (uint32_t side = 0; side < 2 && !k->is_paged; side++) {
+        for (uint32_t i = 0; i < k->sides[side].count; i++) {
+            struct join_record *r = &k->sides[side].records[i];
+            staying += r->until_ms > k->sure_ms ? join_record_size(r) : 0;
+            passing += r->until_ms <= k->sure_ms && r->is_new ? join_record_size(r) : 0;
+            r->value.data =
+                r->is_new ? arena_copy(into, r->value.data, r->value.size) : r->value.data;
         }
     }
-    struct join_part p = write_part(k, side, number, from, JOIN_LOOSE);
-    k->header.parts[k->header.part_count++] = p;
+    bool is_full = staying > k->memory_bytes || passing > k->memory_bytes + JOIN_SLICE_BYTES(k);
+    return k->is_paged || is_full ? page_out(k, e) : 0;
 }
+
+int join_keep_visit(struct join_keep *k, uint32_t part, struct error *e)
+{
+    check(k->is_paged && k->sides[0].count == 0 && k->sides[1].count == 0);
+    k->visited = &k->header.parts[part];
+    return read_part(k, part, e);
+}
+
+int join_keep_leave(struct join_keep *k, bool is_done, struct error *e)
+{
+    uint32_t i = (uint32_t)(k->visited - k->header.parts);
+    if (is_done) {
+        drop_expired(k, k->due_ms);
+    }
+    int rc = is_done || k->visited->is_stale ? rewrite_part(k, i, e) : 0;
+    k->header.parts[i].is_read = false;
+    k->sides[0].count = k->sides[1].count = 0;
+    k->visited = NULL;
+    return rc;
+}
+
+/* --- writing the header --- */
 
 /* Set the time of the key's next list. @param loose  by side: the bounds of the loose records */
 static void set_time(struct join_keep *k, const struct join_part loose[2])
@@ -474,7 +547,7 @@ static struct slice pack_header(struct join_keep *k, bool has_loose, double clos
     check(rc == 0);
     for (uint8_t side = 0; side < 2 && has_loose; side++) {
         struct join_part p = no_part(side);
-        (void)collect(k, &p, JOIN_LOOSE, JOIN_LOOSE, &k->value);
+        collect(k, &p, JOIN_LOOSE, &k->value);
     }
     return buffer_slice(&k->value);
 }
@@ -505,24 +578,28 @@ static bool keep_expiring(struct join_keep *k, const struct join_part loose[2], 
                               (uint64_t)time_ms);
 }
 
-/* Write the key to STATE, or remove it. @param size  of the loose records, by side */
-static void keep_in_state(struct join_keep *k, const struct join_part loose[2],
-                          const size_t size[2], double closed_ms)
+/* Write the key to STATE, or remove it. @param size  of the loose records */
+static int keep_in_state(struct join_keep *k, const struct join_part loose[2], size_t size,
+                         double closed_ms, struct error *e)
 {
-    bool has_loose = size[0] + size[1] <= LOOSE_MAX;
-    for (uint8_t side = 0; side < 2 && !has_loose; side++) {
-        if (size[side] > 0) {
-            add_part(k, side, size[side]);
-        }
+    bool has_loose = size <= LOOSE_MAX;
+    int rc = 0;
+    for (uint8_t side = 0; side < 2 && !has_loose && rc == 0; side++) {
+        rc = add_parts(k, side, loose[side].size, e);
     }
-    if (k->header.part_count == 0 && size[0] + size[1] == 0) {
+    rc = rc == 0 ? join_parts_end(&k->parts, &k->header, &k->value, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if (k->header.part_count == 0 && size == 0) {
         state_values_store(&k->values, k->key, &k->stored, (struct slice){NULL, 0});
-        return;
+        return 0;
     }
     set_time(k, loose);
-    if (!k->exists || k->is_changed || size[0] + size[1] != k->header.loose.size) {
+    if (!k->exists || k->is_changed || size != k->header.loose.size) {
         state_values_store(&k->values, k->key, &k->stored, pack_header(k, has_loose, closed_ms));
     }
+    return 0;
 }
 
 /* When the input has ended, the watermark goes to the time at which the last key had something to
@@ -533,7 +610,7 @@ static void note_end(const struct join_keep *k)
     double least_ms = k->passed_ms;
     for (uint32_t i = 0; i < k->header.part_count; i++) {
         const struct join_part *p = &k->header.parts[i];
-        bool is_here = (k->is_read >> i & 1) != 0 || !is_open(k, p->last_ms);
+        bool is_here = p->is_read || !is_part_open(k, p);
         least_ms = is_here ? least_ms : fmin(least_ms, p->least_ms);
     }
     for (uint32_t side = 0; side < 2; side++) {
@@ -560,20 +637,20 @@ void join_keep_step(struct join_keep *k)
     }
 }
 
-void join_keep_end(struct join_keep *k)
+int join_keep_end(struct join_keep *k, struct error *e)
 {
     if (k->is_end) {
         note_end(k);
     }
     bool is_by_clock = k->sure_ms < k->reach_ms;
     double closed_ms = is_by_clock ? fmax(k->header.closed_ms, k->due_ms) : k->due_ms;
-    renew_parts(k);
+    int rc = renew_parts(k, e);
     struct join_part loose[] = {no_part(0), no_part(1)};
-    size_t size[2];
-    for (uint8_t side = 0; side < 2; side++) {
-        size[side] = collect(k, &loose[side], JOIN_LOOSE, JOIN_LOOSE, NULL);
+    collect(k, &loose[0], JOIN_LOOSE, NULL);
+    collect(k, &loose[1], JOIN_LOOSE, NULL);
+    size_t size = (size_t)loose[0].size + loose[1].size;
+    if (rc != 0 || (size > 0 && keep_expiring(k, loose, size, closed_ms))) {
+        return rc;
     }
-    if (size[0] + size[1] == 0 || !keep_expiring(k, loose, size[0] + size[1], closed_ms)) {
-        keep_in_state(k, loose, size, closed_ms);
-    }
+    return keep_in_state(k, loose, size, closed_ms, e);
 }

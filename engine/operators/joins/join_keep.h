@@ -8,6 +8,9 @@
  *     join_keep_pass    between the slices of a large key: drop what meets no later record
  *     join_keep_end     what is left: new records next to the header, or in a new part
  *
+ * A key is *paged* if the records that it needs do not fit into memory. All its records are then in
+ * parts, and the stage *visits* one part at a time.
+ *
  * A key with a few records is offered to go without a mark (state_values_offer), as an *expiring
  * entry*. An inner join never visits such a key without a record, and its time is that
  * of its last record, so that another `within` applies to it too. An outer join has it in a list
@@ -26,11 +29,13 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "operators/joins/join_index.h"
-#include "operators/joins/join_kept.h"
+#include "operators/joins/join_parts.h"
 #include "pipeline/stage/types/state_values.h"
 
 /** A large key's new records are added in slices of about this many bytes. */
-#define JOIN_SLICE_BYTES (4 * MIB)
+#define JOIN_SLICE_BYTES(k) ((k)->memory_bytes / 4)
+/** The most that a key keeps. Each change writes its header, which grows with this. */
+#define JOIN_KEPT_BYTES_MAX ((size_t)4 << 30)
 
 /** Records of one side of the current key, the oldest first. */
 struct join_list_of_side {
@@ -59,6 +64,10 @@ struct join_keep {
     double reach_ms;
     bool is_end; /**< all records expire: the input has ended */
     struct state_values values;
+    struct join_parts parts;
+    size_t memory_bytes; /**< of a key's records; tests lower it, like the next */
+    size_t kept_bytes_max;
+    struct buffer page;  /**< the part that is visited */
     struct arena arena;  /**< parts that were read */
     struct buffer value; /**< scratch for one value of the store */
 
@@ -70,14 +79,13 @@ struct join_keep {
     struct join_header header;
     struct join_list_of_side sides[2];
     double longer_ms; /**< by which `within` has grown since its records were written */
-    size_t bytes;     /**< of its records that stay, with those that were not read */
-    size_t passing;   /**< bytes of its new records in memory that expire in this epoch */
+    size_t bytes;     /**< of its loose records, and of the parts and new records that stay */
     double passed_ms; /**< the least `until` of the records that join_keep_pass has dropped */
     bool is_listed;   /**< it is in a list that has not come, at header.indexed_ms */
     bool is_changed;  /**< the header must be written */
-    uint64_t is_read; /**< parts that were read, a bit for each place in header.parts */
-    /** Parts in which a record has changed since they were written; bits as is_read. */
-    uint64_t is_stale;
+    bool is_paged;
+    const struct join_part *visited; /**< or NULL */
+    uint32_t pieces[2];              /**< by side: parts that the epoch has added */
 };
 
 /** Return the watermark up to which keys are due. */
@@ -97,17 +105,40 @@ int join_keep_begin(struct join_keep *k, struct slice key, struct stored_value s
 bool join_keep_is_due(const struct join_keep *k);
 /** Read the records that are needed. @return 0, MILL_ECORRUPT, MILL_EIO */
 int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct error *e);
-/** Append the records of a side and of some times that join_keep_load has not read, without their
- *  values. @return as join_keep_load */
-int join_keep_find_unread(struct join_keep *k, uint8_t side, const struct join_reach *times,
-                          struct join_list_of_side *into, struct error *e);
-/** Whether a new record can be kept, too. */
-bool join_keep_has_room(const struct join_keep *k, const struct join_record *r);
+/** Whether new records may meet some of a part. */
+bool join_keep_may_meet(const struct join_keep *k, const struct join_part *p,
+                        const struct join_reach *reach);
+/** Whether a part must be read even if it meets no new record. */
+bool join_keep_is_part_due(const struct join_keep *k, const struct join_part *p);
+/** Bring a part of a paged key into memory, which must be empty. @return as join_keep_load */
+int join_keep_visit(struct join_keep *k, uint32_t part, struct error *e);
+/**
+ * Take it out again. Nothing may borrow its records any more.
+ * @param is_done  its unmatched records up to due_ms were given. @return 0, MILL_ENOSPC, MILL_EIO
+ */
+int join_keep_leave(struct join_keep *k, bool is_done, struct error *e);
+
+/** Goes through the records of a part that are still kept. */
+struct join_reading {
+    struct slice bytes;
+    uint32_t part;
+    size_t at;
+    struct join_record record;
+};
+
+/** @param into  gets the part's bytes. @return as join_keep_load */
+int join_keep_read(struct join_keep *k, uint32_t part, struct buffer *into, struct join_reading *r,
+                   struct error *e);
+/** @return 1; 0 at the end; MILL_ECORRUPT */
+int join_keep_next(const struct join_keep *k, struct join_reading *r, struct error *e);
+
 /** Keep a new record. */
 void join_keep_add(struct join_keep *k, const struct join_record *r);
-/** Drop the records that expire up to a time, which is at most sure_ms.
- *  @param into  gets the bytes of the new records that are left */
-void join_keep_pass(struct join_keep *k, double until_ms, struct arena *into);
+/** Drop the records that expire up to a time, which is at most sure_ms. If too many are left,
+ *  the key becomes paged. Nothing may borrow its records any more.
+ *  @param into  gets the bytes of the new records that stay in memory. @return as join_keep_leave
+ */
+int join_keep_pass(struct join_keep *k, double until_ms, struct arena *into, struct error *e);
 /** Mark a record of the key as matched. */
 void join_keep_match(struct join_keep *k, struct join_record *r);
 /**
@@ -115,7 +146,7 @@ void join_keep_match(struct join_keep *k, struct join_record *r);
  * key's new records.
  */
 void join_keep_step(struct join_keep *k);
-/** Write the key's changes, leaving out expired records. */
-void join_keep_end(struct join_keep *k);
+/** Write the key's changes, leaving out expired records. @return as join_keep_leave */
+int join_keep_end(struct join_keep *k, struct error *e);
 /** Free the bytes of records. */
 void join_keep_forget(struct join_keep *k);

@@ -5,15 +5,19 @@
 
 #include "base/check.h"
 #include "base/ffi.h"
+#include "base/memory.h"
 
 /* The first byte of a header. */
 #define FORM_UNTIMED 2 /* of 0.2.0: its parts lack from_ms and to_ms */
 #define FORM         3
+#define FORM_LONG    4 /* the count of its parts is a u32 before them, and each has its piece */
 
 #define RECORD_HEADER_BYTES 21
 #define HEADER_BYTES        26
 #define UNTIMED_PART_BYTES  41
 #define PART_BYTES          57
+#define LONG_PART_BYTES     61
+#define SHORT_PARTS_MAX     64
 #define IS_RIGHT            1
 #define IS_MATCHED          2
 #define HAS_POSITION        4
@@ -128,13 +132,17 @@ static void put_part(char *at, const struct join_part *p)
     put_double(at + 25, p->last_ms);
     put_double(at + 33, p->lonely_ms);
     put_times(at + UNTIMED_PART_BYTES, p->from_ms, p->to_ms);
+    bytes_put_u32(at + PART_BYTES, p->piece);
 }
 
-static struct join_part get_part(const char *at, bool has_times)
+static struct join_part get_part(const char *at, int form)
 {
+    bool has_times = form != FORM_UNTIMED;
     return (struct join_part){
         .side = at[0] != 0,
         .number = bytes_get_u64(at + 1),
+        .piece = form == FORM_LONG ? bytes_get_u32(at + PART_BYTES) : 0,
+        .is_stored = true,
         .size = bytes_get_u32(at + 9),
         .count = bytes_get_u32(at + 13),
         .least_ms = get_double(at + 17),
@@ -145,36 +153,59 @@ static struct join_part get_part(const char *at, bool has_times)
     };
 }
 
+void join_header_deinit(struct join_header *h)
+{
+    memory_free(h->parts);
+}
+
+void join_header_add_part(struct join_header *h, struct join_part part)
+{
+    h->parts = memory_room(h->parts, h->part_count, &h->part_capacity, sizeof part);
+    h->parts[h->part_count++] = part;
+}
+
 int join_header_read(struct slice value, struct join_header *h, struct error *e)
 {
     int form = value.size >= HEADER_BYTES ? value.data[0] : 0;
-    size_t part_bytes = form == FORM ? PART_BYTES : UNTIMED_PART_BYTES;
-    uint32_t count = form == FORM || form == FORM_UNTIMED ? (uint8_t)value.data[17] : UINT32_MAX;
-    if (count > JOIN_PARTS_MAX || value.size - HEADER_BYTES < count * part_bytes) {
+    size_t at = HEADER_BYTES + (form == FORM_LONG ? sizeof(uint32_t) : 0);
+    if (form < FORM_UNTIMED || form > FORM_LONG || value.size < at) {
+        return damaged(e);
+    }
+    size_t part_bytes = form == FORM        ? PART_BYTES
+                        : form == FORM_LONG ? LONG_PART_BYTES
+                                            : UNTIMED_PART_BYTES;
+    uint32_t count =
+        form == FORM_LONG ? bytes_get_u32(value.data + HEADER_BYTES) : (uint8_t)value.data[17];
+    if (value.size - at < count * part_bytes) {
         return damaged(e);
     }
     h->indexed_ms = bytes_get_u64(value.data + 1);
     h->closed_ms = get_double(value.data + 9);
     h->within_ms = get_double(value.data + 18);
-    h->part_count = count;
-    for (uint32_t i = 0; i < count; i++) {
-        h->parts[i] = get_part(value.data + HEADER_BYTES + i * part_bytes, form == FORM);
+    for (h->part_count = 0; h->part_count < count; at += part_bytes) {
+        join_header_add_part(h, get_part(value.data + at, form));
     }
-    size_t size = HEADER_BYTES + count * part_bytes;
-    h->loose = (struct slice){value.data + size, value.size - size};
+    h->loose = slice_after(value, at);
     return 0;
 }
 
 int join_header_add(struct buffer *b, const struct join_header *h)
 {
-    char bytes[HEADER_BYTES + JOIN_PARTS_MAX * PART_BYTES];
-    bytes[0] = FORM;
+    char bytes[LONG_PART_BYTES];
+    bool is_long = h->part_count > SHORT_PARTS_MAX;
+    for (uint32_t i = 0; i < h->part_count && !is_long; i++) {
+        is_long = h->parts[i].piece > 0;
+    }
+    bytes[0] = is_long ? FORM_LONG : FORM;
     bytes_put_u64(bytes + 1, h->indexed_ms);
     put_double(bytes + 9, h->closed_ms);
-    bytes[17] = (char)h->part_count;
+    bytes[17] = (char)(is_long ? 0 : h->part_count);
     put_double(bytes + 18, h->within_ms);
-    for (uint32_t i = 0; i < h->part_count; i++) {
-        put_part(bytes + HEADER_BYTES + (size_t)i * PART_BYTES, &h->parts[i]);
+    int rc = buffer_append(b, bytes, HEADER_BYTES);
+    rc = rc == 0 && is_long ? bytes_add_u32(b, h->part_count) : rc;
+    for (uint32_t i = 0; i < h->part_count && rc == 0; i++) {
+        put_part(bytes, &h->parts[i]);
+        rc = buffer_append(b, bytes, is_long ? LONG_PART_BYTES : PART_BYTES);
     }
-    return buffer_append(b, bytes, HEADER_BYTES + (size_t)h->part_count * PART_BYTES);
+    return rc;
 }

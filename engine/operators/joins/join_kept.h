@@ -22,13 +22,11 @@
 #include "pipeline/flow/position.h"
 #include "pipeline/stage/types/value_type.h"
 
-#define JOIN_PARTS_MAX 64
-
 /** Size of the prefix of a shuffled record: its time, and until when it may meet others. */
 #define JOIN_TIMES_BYTES 16
 
-/** The part number of a record that is in no part. */
-#define JOIN_LOOSE UINT64_MAX
+/** The part of a record that is in no part. */
+#define JOIN_LOOSE UINT32_MAX
 
 extern const struct value_type join_value_type;
 
@@ -36,7 +34,7 @@ struct join_record {
     double time_ms;
     double until_ms;     /**< at this watermark the record expires */
     struct slice value;  /**< msgpack; borrowed */
-    uint64_t part;       /**< number, or JOIN_LOOSE */
+    uint32_t part;       /**< its index in the header, or JOIN_LOOSE */
     uint8_t side;        /**< 0: left, 1: right */
     bool is_matched;     /**< the record has met a record of the other side */
     bool is_new;         /**< it came in this epoch */
@@ -49,7 +47,8 @@ struct join_record {
 
 struct join_part {
     uint64_t number; /**< twice the epoch that wrote it, plus the side */
-    uint32_t size;   /**< bytes */
+    uint32_t piece;  /**< tells apart the parts of one number */
+    uint32_t size;   /**< bytes; 0: the epoch has removed it */
     uint32_t count;  /**< records */
     uint8_t side;    /**< of its records */
     double least_ms; /**< the least `until` of its records... */
@@ -58,15 +57,24 @@ struct join_part {
     double lonely_ms;
     double from_ms; /**< no record's time is earlier... */
     double to_ms;   /**< ...or later. Both are infinite if the header's form lacks them */
+
+    /* Within an epoch; not stored. */
+    bool is_read;  /**< its records are in memory */
+    bool is_stale; /**< one of them has changed since it was written */
+    bool is_stored;
+    bool is_spilled; /**< its newest version is in the spill file (join_parts.h)... */
+    uint64_t offset; /**< ...here */
 };
 
+/** All zero: ready for join_header_read. */
 struct join_header {
     uint64_t indexed_ms; /**< when the key is marked next */
     double closed_ms;    /**< records until then are gone, though a part may still have them */
     double within_ms;    /**< used to compute the records' `until`; below 0: no `within` */
     uint32_t part_count;
-    struct join_part parts[JOIN_PARTS_MAX];
-    struct slice loose; /**< records */
+    uint32_t part_capacity;
+    struct join_part *parts; /**< the oldest first */
+    struct slice loose;      /**< records */
 };
 
 /** Read the two times of a shuffled record. @return the value that follows the times */
@@ -80,6 +88,9 @@ int join_record_add(struct buffer *b, const struct join_record *r)
 /** Read the record at *at, and move *at past it. @return 1; 0 at the end; MILL_ECORRUPT */
 int join_record_next(struct slice records, size_t *at, struct join_record *r, struct error *e);
 
+void join_header_deinit(struct join_header *h);
+#define OWNED_JOIN_HEADER __attribute__((cleanup(join_header_deinit))) struct join_header
+void join_header_add_part(struct join_header *h, struct join_part part);
 /** @return 0, MILL_ECORRUPT */
 int join_header_read(struct slice value, struct join_header *h, struct error *e);
 /** Append the header without its loose records, which follow. @return 0, or MILL_ELIMIT */

@@ -7,7 +7,6 @@
 
 void join_ties_deinit(struct join_ties *t)
 {
-    memory_free(t->unread.records);
     memory_free(t->sorted);
 }
 
@@ -24,14 +23,19 @@ static void add_list(struct join_ties *t, const struct join_list_of_side *list)
     }
 }
 
+static int compare_inputs(const struct join_record *a, const struct join_record *b)
+{
+    if (a->time_ms != b->time_ms) {
+        return a->time_ms < b->time_ms ? -1 : 1;
+    }
+    return position_compare(&a->position, &b->position);
+}
+
 static int compare(const void *left, const void *right)
 {
     const struct join_record *a = *(struct join_record *const *)left;
     const struct join_record *b = *(struct join_record *const *)right;
-    if (a->time_ms != b->time_ms) {
-        return a->time_ms < b->time_ms ? -1 : 1;
-    }
-    int order = position_compare(&a->position, &b->position);
+    int order = compare_inputs(a, b);
     return order != 0 ? order : a->tie_rank < b->tie_rank ? -1 : a->tie_rank > b->tie_rank;
 }
 
@@ -59,8 +63,8 @@ static void rank_next(const struct join_record *before, struct join_record *r,
                       struct short_forms *seen)
 {
     bool is_tie = before != NULL && are_ties(before, r);
-    r->tie_rank = is_tie ? before->tie_rank + 1 : 0;
-    r->has_twin = is_tie && before->has_twin;
+    r->tie_rank += is_tie ? before->tie_rank + 1 : 0;
+    r->has_twin = r->has_twin || (is_tie && before->has_twin);
     if (before == NULL || before->time_ms != r->time_ms) {
         seen->is_used = false;
     } else if (!is_tie) {
@@ -68,11 +72,11 @@ static void rank_next(const struct join_record *before, struct join_record *r,
             *seen = (struct short_forms){.is_used = true};
             add_form(seen, before);
         }
-        r->has_twin = add_form(seen, r);
+        r->has_twin = add_form(seen, r) || r->has_twin;
     }
 }
 
-static void rank_added(struct join_ties *t)
+static void sort_added(struct join_ties *t)
 {
     struct join_record **all = t->sorted;
     bool is_sorted = true;
@@ -83,15 +87,68 @@ static void rank_added(struct join_ties *t)
     if (!is_sorted) {
         qsort(all, t->count, sizeof(struct join_record *), compare);
     }
-    struct short_forms seen; /* rank_next clears it when it is needed */
     for (uint32_t i = 0; i < t->count; i++) {
-        rank_next(i > 0 ? all[i - 1] : NULL, all[i], &seen);
+        all[i]->tie_rank = 0;
+        all[i]->has_twin = false;
     }
+}
+
+/* Returns the first sorted record that is after one that is not in memory. */
+static uint32_t find_after(const struct join_ties *t, const struct join_record *unread)
+{
+    uint32_t low = 0;
+    for (uint32_t high = t->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        int order = compare_inputs(t->sorted[middle], unread);
+        if (order < 0 || (order == 0 && t->sorted[middle]->part <= unread->part)) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* Count a record that is not in memory at the next of its ties, and mark the first of its twins in
+ * each later partition. rank_next passes both on. */
+static void count_unread(struct join_ties *t, const struct join_record *unread)
+{
+    uint32_t i = find_after(t, unread);
+    while (i < t->count && t->sorted[i]->time_ms == unread->time_ms) {
+        struct join_record *r = t->sorted[i];
+        if (are_ties(r, unread)) {
+            r->tie_rank++;
+        } else if (position_short_partition(&r->position) ==
+                   position_short_partition(&unread->position)) {
+            r->has_twin = true;
+        }
+        struct join_record last = {r->time_ms, .part = JOIN_LOOSE,
+                                   .position = {r->position.partition, UINT64_MAX, UINT64_MAX}};
+        i = find_after(t, &last);
+    }
+}
+
+static bool is_within(const struct join_reach *times, const struct join_record *r)
+{
+    return r->time_ms >= times->from_ms && r->time_ms <= times->to_ms;
+}
+
+static int count_part(struct join_ties *t, struct join_keep *k, uint32_t part,
+                      const struct join_reach *times, struct error *e)
+{
+    struct join_reading r;
+    int rc = join_keep_read(k, part, &k->value, &r, e);
+    while (rc >= 0 && (rc = join_keep_next(k, &r, e)) == 1) {
+        if (is_within(times, &r.record)) {
+            count_unread(t, &r.record);
+        }
+    }
+    return rc;
 }
 
 static struct join_reach times_of_coming(const struct join_ties *t, uint8_t side)
 {
-    struct join_reach times = {.from_ms = (double)INFINITY, .to_ms = -(double)INFINITY};
+    struct join_reach times = {(double)INFINITY, -(double)INFINITY, -(double)INFINITY};
     for (const struct join_record *r = t->coming; r < t->coming + t->coming_count; r++) {
         if (r->side == side) {
             times.from_ms = fmin(times.from_ms, r->time_ms);
@@ -101,29 +158,41 @@ static struct join_reach times_of_coming(const struct join_ties *t, uint8_t side
     return times;
 }
 
-/* The partners of a new record are loaded. A stored one may have had others in earlier epochs. */
+/* The partners of a new record are loaded, unless the key is paged. A stored one may have had
+ * others in earlier epochs. */
 int join_ties_rank(struct join_ties *t, struct join_keep *k, const struct join_record *later,
                    struct error *e)
 {
     uint8_t side = later->side == 0 ? 1 : 0;
-    enum join_ranked wanted = later->is_new ? RANKED_LOADED : RANKED_ALL;
+    enum join_ranked wanted = later->is_new && !k->is_paged ? RANKED_LOADED : RANKED_ALL;
     if (t->ranked[side] >= wanted) {
         return 0;
     }
     t->ranked[side] = wanted;
-    t->count = t->unread.count = 0;
-    int rc = 0;
-    if (wanted == RANKED_ALL) {
-        struct join_reach times = times_of_coming(t, side);
-        rc = join_keep_find_unread(k, side, &times, &t->unread, e);
+    t->count = 0;
+    struct join_reach times = {-(double)INFINITY, (double)INFINITY, -(double)INFINITY};
+    if (k->visited != NULL && k->visited->side == side) {
+        times.from_ms = k->visited->from_ms;
+        times.to_ms = k->visited->to_ms;
+    } else if (wanted == RANKED_ALL) {
+        times = times_of_coming(t, side);
     }
-    add_list(t, &t->unread);
     add_list(t, &k->sides[side]);
     for (struct join_record *r = t->coming; r < t->coming + t->coming_count; r++) {
-        if (r->side == side && !r->is_kept) {
+        if (r->side == side && !r->is_kept && is_within(&times, r)) {
             add(t, r);
         }
     }
-    rank_added(t);
+    sort_added(t);
+    int rc = 0;
+    for (uint32_t i = 0; i < k->header.part_count && wanted == RANKED_ALL && rc == 0; i++) {
+        const struct join_part *p = &k->header.parts[i];
+        bool has_ties = p->side == side && !p->is_read && join_keep_may_meet(k, p, &times);
+        rc = has_ties ? count_part(t, k, i, &times, e) : 0;
+    }
+    struct short_forms seen; /* rank_next clears it when it is needed */
+    for (uint32_t i = 0; i < t->count; i++) {
+        rank_next(i > 0 ? t->sorted[i - 1] : NULL, t->sorted[i], &seen);
+    }
     return rc;
 }

@@ -20,8 +20,7 @@ enum join_ranked { RANKED_NONE, RANKED_LOADED, RANKED_ALL };
 struct join_ties {
     struct join_record *coming; /**< the key's new records; borrowed */
     uint32_t coming_count;
-    enum join_ranked ranked[2];      /**< by side */
-    struct join_list_of_side unread; /**< ties that no new record meets */
+    enum join_ranked ranked[2]; /**< by side */
     struct join_record **sorted;
     uint32_t count;
     uint32_t capacity;

@@ -14,7 +14,8 @@
  * stage never parses them. Records that expire by the end of the epoch never get to the store.
  *
  * A key whose new records are larger than a state is *large*. They are sorted by time, on disk, and
- * run in slices, as if they had come in small batches.
+ * run in slices, as if they had come in small batches. If a key is paged (join_keep.h), its new
+ * records meet one part after the other, and then each other.
  */
 #include <math.h>
 #include <string.h>
@@ -233,13 +234,33 @@ static int give_lonely(struct joins *w, struct slice key, double until_ms, struc
 
 /* --- keys --- */
 
-static int refuse(struct joins *w, struct slice key, struct error *e)
+/* Make dead letters of the new records for which a key has no room. */
+static int admit(struct joins *w, struct join_key *k, const struct join_coming *coming,
+                 struct error *e)
 {
-    return dead_letter_of_key(
-        w->c->h, w->c->task->stage, key,
-        "the state is larger than 16 MiB: too many records of the key may "
-        "still meet others. Shorten within or max_delay, or keep fewer fields",
-        e);
+    struct join_keep *keep = &w->keep;
+    if (keep->bytes + coming->kept[0] + coming->kept[1] <= keep->kept_bytes_max) {
+        keep->bytes += coming->kept[0] + coming->kept[1];
+        return 0;
+    }
+    uint32_t count = 0;
+    int rc = 0;
+    for (uint32_t i = 0; i < k->count && rc == 0; i++) {
+        struct join_record r = w->records[k->first + i];
+        size_t size = r.until_ms > keep->sure_ms ? join_record_size(&r) : 0;
+        if (size == 0 || keep->bytes + size <= keep->kept_bytes_max) {
+            keep->bytes += size;
+            w->records[k->first + count++] = r;
+        } else {
+            rc = dead_letter_of_key(
+                w->c->h, w->c->task->stage, k->key,
+                "the state is larger than 4 GiB: too many records of the key may "
+                "still meet others. Shorten within or max_delay, or keep fewer fields",
+                e);
+        }
+    }
+    k->count = count;
+    return rc;
 }
 
 /* @return whether the new records of a side find their partners by the index */
@@ -270,18 +291,78 @@ static void report_unordered(struct joins *w, struct slice key)
     w->overtaken = w->twins = 0;
 }
 
-static int add_records(struct joins *w, const struct join_key *k, const struct join_coming *coming,
-                       struct error *e)
+/* Let the new records of the other side meet a part of a paged key. */
+static int meet_part(struct joins *w, const struct join_key *k, const struct join_coming *coming,
+                     uint32_t part, struct error *e)
+{
+    const struct join_part *p = &w->keep.header.parts[part];
+    bool is_indexed = false;
+    int rc = 0;
+    for (uint32_t i = 0; i < k->count && rc == 0; i++) {
+        struct join_record *r = &w->records[k->first + i];
+        struct join_reach reach = reach_of(w, r);
+        if (r->side == p->side || !join_keep_may_meet(&w->keep, p, &reach)) {
+            continue;
+        }
+        if (!p->is_read) {
+            rc = join_keep_visit(&w->keep, part, e);
+            is_indexed = index_others(w, coming, r->side);
+            w->ties.ranked[p->side] = RANKED_NONE;
+        }
+        rc = rc == 0 ? match(w, k->key, r, is_indexed, e) : rc;
+    }
+    if (rc != 0 || !p->is_read) {
+        return rc;
+    }
+    rc = stage_chunk_flush(w->c, e);
+    return rc == 0 ? join_keep_leave(&w->keep, false, e) : rc;
+}
+
+static int meet_parts(struct joins *w, const struct join_key *k, const struct join_coming *coming,
+                      struct error *e)
+{
+    const struct join_header *h = &w->keep.header;
+    int rc = 0;
+    for (uint8_t side = 0; side < 2; side++) {
+        join_ties_begin(&w->ties, w->records + k->first, k->count);
+        for (uint32_t i = 0; i < h->part_count && coming->count[side] > 0 && rc == 0; i++) {
+            const struct join_part *p = &h->parts[i];
+            bool may_meet =
+                p->side != side && join_keep_may_meet(&w->keep, p, &coming->reach[side]);
+            rc = may_meet ? meet_part(w, k, coming, i, e) : 0;
+        }
+    }
+    return rc;
+}
+
+/* Give the unmatched records of a paged key whose time has come. */
+static int expire_parts(struct joins *w, struct slice key, struct error *e)
 {
     int rc = 0;
+    for (uint32_t i = 0; i < w->keep.header.part_count && rc == 0; i++) {
+        if (!join_keep_is_part_due(&w->keep, &w->keep.header.parts[i])) {
+            continue;
+        }
+        rc = join_keep_visit(&w->keep, i, e);
+        join_keep_step(&w->keep);
+        rc = rc == 0 ? give_lonely(w, key, w->keep.due_ms, e) : rc;
+        rc = rc == 0 ? stage_chunk_flush(w->c, e) : rc;
+        rc = rc == 0 ? join_keep_leave(&w->keep, true, e) : rc;
+    }
+    return rc;
+}
+
+static int add_records(struct joins *w, struct join_key *k, const struct join_coming *coming,
+                       struct error *e)
+{
+    int rc = admit(w, k, coming, e);
+    rc = rc == 0 && w->keep.is_paged ? meet_parts(w, k, coming, e) : rc;
     join_ties_begin(&w->ties, w->records + k->first, k->count);
     for (uint8_t side = 0; side < 2 && rc == 0; side++) {
         bool is_indexed = index_others(w, coming, side);
         for (uint32_t i = 0; i < k->count && rc == 0; i++) {
             struct join_record *r = &w->records[k->first + i];
-            if (r->side == side && !join_keep_has_room(&w->keep, r)) {
-                rc = refuse(w, k->key, e);
-            } else if (r->side == side) {
+            if (r->side == side) {
                 rc = match(w, k->key, r, is_indexed, e);
                 join_keep_add(&w->keep, r);
                 r->is_kept = true;
@@ -353,7 +434,10 @@ static int sort_record(struct joins *w, const struct join_record *r, struct erro
     } else if (rc != MILL_ELIMIT) {
         *e = w->large.sorted.error;
     }
-    return rc == MILL_ELIMIT ? refuse(w, w->keys[w->key_count - 1].key, e) : rc;
+    return rc == MILL_ELIMIT
+               ? dead_letter_of_key(w->c->h, w->c->task->stage, w->keys[w->key_count - 1].key,
+                                    "the record is larger than 16 MiB. Keep fewer fields", e)
+               : rc;
 }
 
 /* @param from_ms  no record of the next slices is earlier */
@@ -366,9 +450,8 @@ static int run_slice(struct joins *w, struct join_key *k, double from_ms, struct
     rc = rc == 0 ? stage_chunk_flush(w->c, e) : rc;
     struct arena old = w->large.values;
     arena_init(&w->large.values);
-    join_keep_pass(&w->keep, until_ms, &w->large.values);
+    rc = rc == 0 ? join_keep_pass(&w->keep, until_ms, &w->large.values, e) : rc;
     arena_deinit(&old);
-    forget_records(w, k);
     return rc;
 }
 
@@ -385,7 +468,11 @@ static int run_slices(void *context, struct merge *m, struct error *e)
         if (rc != 1) {
             return rc;
         }
-        rc = k->bytes >= JOIN_SLICE_BYTES ? run_slice(w, k, floor(r.time_ms), e) : 0;
+        rc = 0;
+        if (k->bytes >= JOIN_SLICE_BYTES(&w->keep)) {
+            rc = run_slice(w, k, floor(r.time_ms), e);
+            forget_records(w, k);
+        }
         r.is_new = true;
         r.value.data = arena_copy(&w->large.values, r.value.data, r.value.size);
         collect(w, &r);
@@ -407,7 +494,7 @@ static void forget_large(struct large_key *l)
 
 static int run_key(struct joins *w, uint32_t i, struct error *e)
 {
-    const struct join_key *k = &w->keys[i];
+    struct join_key *k = &w->keys[i];
     bool is_large = w->large.count > 0 && k == &w->keys[w->key_count - 1];
     struct join_coming coming = is_large ? w->large.coming : coming_of(w, k);
     int rc = join_keep_begin(&w->keep, k->key, state_values_found(&w->keep.values, i), e);
@@ -416,16 +503,17 @@ static int run_key(struct joins *w, uint32_t i, struct error *e)
     }
     rc = join_keep_load(&w->keep, &coming, e);
     if (rc == 0) {
-        rc = is_large ? shard_read_own(w->c->task, &w->large.sorted, run_slices, w, e)
-                      : add_records(w, k, &coming, e);
+        rc = is_large           ? shard_read_own(w->c->task, &w->large.sorted, run_slices, w, e)
+             : w->keep.is_paged ? run_slice(w, k, -(double)INFINITY, e)
+                                : add_records(w, k, &coming, e);
     }
+    rc = rc == 0 && w->keep.is_paged ? expire_parts(w, k->key, e) : rc;
     if (rc != 0) {
         return rc;
     }
     join_keep_step(&w->keep);
     rc = give_lonely(w, k->key, w->keep.due_ms, e);
-    join_keep_end(&w->keep);
-    return rc;
+    return rc == 0 ? join_keep_end(&w->keep, e) : rc;
 }
 
 /* Run the pairs, then free the bytes of the records, which the pairs borrow. */
@@ -467,7 +555,7 @@ static int add_record(struct joins *w, const struct shuffle_entry *entry, bool i
                             .position = w->is_last ? (struct input_position){0} : entry->position};
     struct slice cell = {entry->cell.ptr, entry->cell.len};
     r.value = join_times_take(cell, &r.time_ms, &r.until_ms);
-    if (w->large.count > 0 || k->bytes + join_record_size(&r) > LIMIT_STATE_VALUE_BYTES_MAX) {
+    if (w->large.count > 0 || k->bytes + join_record_size(&r) > w->keep.memory_bytes) {
         int rc = 0;
         for (uint32_t i = 0; i < k->count && rc == 0; i++) {
             rc = sort_record(w, &w->records[k->first + i], e);

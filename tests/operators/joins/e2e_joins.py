@@ -109,7 +109,8 @@ return job
         return {state["key"]: state["value"] for state in map(json.loads, lines)}
 
     wait_until(lambda: len(states()) == 2, "both keys have a state")
-    shown = [[r["at"], json.dumps(r), r["key"] == 1, True] for r in records]
-    check_equal(states(), {1: [[shown[0]], [shown[1]]], 2: [[shown[2]], []]}, "states")
+    shown = [{"time": r["at"], "value": r} for r in records]
+    check_equal(states(), {1: {"left": [{**shown[0], "matched": True}], "right": [shown[1]]},
+                           2: {"left": [shown[2]], "right": []}}, "states")
     place.run("stop", "job").exits(0)
     running.wait().exits(0)

@@ -2,6 +2,7 @@
  * and a record is written a few times. Method: one key, an epoch for each record; the store's
  * entries and the bytes of the changes are counted. test_joins.c checks what is given. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -130,12 +131,13 @@ static void records_that_have_expired_leave_room(void **state)
 {
     struct job_world *j = *state;
     make_join(j, "join", 100);
+    setenv("TIDEMILL_TEST_JOIN_KEPT_BYTES", "16000000", 1);
     run_until(j, 0, "[[10,0,9000000],[100,0,1]]");
     run_until(j, 150, "[]");
     run_until(j, 150, "[[160,0,9000000]]");
     assert_string_equal(job_letters(j), "");
     run_until(j, 150, "[[170,0,9000000]]");
-    assert_non_null(strstr(job_letters(j), "larger than 16 MiB"));
+    assert_non_null(strstr(job_letters(j), "larger than 4 GiB"));
     assert_string_equal(run_until(j, 150, "[[180,1,1]]"), "100\n160\n");
 }
 
@@ -143,19 +145,20 @@ static void records_that_expire_in_their_epoch_take_no_room(void **state)
 {
     struct job_world *j = *state;
     make_join(j, "join", 100);
+    setenv("TIDEMILL_TEST_JOIN_KEPT_BYTES", "16000000", 1);
     run_until(j, 0, "[[10,0,9000000]]");
     assert_string_equal(run_until(j, 500, "[[20,1,9000000],[600,0,9000000]]"), "10\n");
     assert_string_equal(job_letters(j), "");
 }
 
-static void a_large_key_has_no_more_in_memory_than_a_state_and_a_slice(void **state)
+static void a_record_meets_more_records_than_fit_into_memory(void **state)
 {
     struct job_world *j = *state;
     make_join(j, "join", 100);
     const char *records =
-        "[[1,0,7000000],[2,0,7000000],[3,0,7000000],[4,0,7000000],[500,0,1],[500,1,1]]";
-    assert_string_equal(run_until(j, 1000, records), "500\n");
-    assert_non_null(strstr(job_letters(j), "Shorten within"));
+        "[[1,0,7000000],[2,0,7000000],[3,0,7000000],[4,0,7000000],[50,1,1],[500,0,1],[500,1,1]]";
+    assert_string_equal(run_until(j, 1000, records), "1\n2\n3\n4\n500\n");
+    assert_string_equal(job_letters(j), "");
 }
 
 /* The watermark stays, so that all records are kept. */
@@ -219,16 +222,30 @@ static void the_parts_of_many_keys_are_not_in_memory_together(void **state)
     assert_string_equal(job_rows(j, 0), "10\n");
 }
 
+static void a_paged_key_goes_by_a_new_within_too(void **state)
+{
+    setenv("TIDEMILL_TEST_JOIN_BYTES", "1000", 1);
+    kept_records_go_by_the_within_of_a_new_script(state);
+}
+
+static int end(void **state)
+{
+    unsetenv("TIDEMILL_TEST_JOIN_BYTES");
+    unsetenv("TIDEMILL_TEST_JOIN_KEPT_BYTES");
+    return job_end_test(state);
+}
+
 TEST_SUITE()
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, end)
     const struct CMUnitTest tests[] = {
         TEST(a_key_of_many_epochs_has_few_parts),
         TEST(a_part_goes_when_its_records_have_expired),
         TEST(kept_records_go_by_the_within_of_a_new_script),
+        TEST(a_paged_key_goes_by_a_new_within_too),
         TEST(records_that_have_expired_leave_room),
         TEST(records_that_expire_in_their_epoch_take_no_room),
-        TEST(a_large_key_has_no_more_in_memory_than_a_state_and_a_slice),
+        TEST(a_record_meets_more_records_than_fit_into_memory),
         TEST(new_records_read_only_the_parts_that_they_may_meet),
         TEST(the_parts_of_many_keys_are_not_in_memory_together),
     };

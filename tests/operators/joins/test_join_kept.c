@@ -15,11 +15,18 @@ static const struct join_record records[] = {
 
 static void write_header(struct buffer *b)
 {
-    struct join_header h = {.indexed_ms = 7, .closed_ms = -1, .part_count = 2};
+    struct join_part parts[2];
+    struct join_header h = {.parts = parts, .indexed_ms = 7, .closed_ms = -1, .part_count = 2};
     h.parts[0] =
         (struct join_part){.number = 3, .size = 100, .count = 5, .lonely_ms = (double)INFINITY};
-    h.parts[1] = (struct join_part){
-        .number = 8, .side = 1, .least_ms = 1, .last_ms = 2, .count = 1, .from_ms = 4, .to_ms = 5};
+    h.parts[1] = (struct join_part){.number = 8,
+                                    .piece = 6,
+                                    .side = 1,
+                                    .least_ms = 1,
+                                    .last_ms = 2,
+                                    .count = 1,
+                                    .from_ms = 4,
+                                    .to_ms = 5};
     buffer_init(b, 1000);
     assert_int_equal(join_header_add(b, &h), 0);
     assert_int_equal(join_record_add(b, &records[0]), 0);
@@ -30,7 +37,7 @@ static void a_head_comes_back_with_its_records(void **state)
 {
     (void)state;
     struct buffer b;
-    struct join_header h;
+    OWNED_JOIN_HEADER h = {0};
     struct join_record r;
     size_t at = 0;
     write_header(&b);
@@ -38,7 +45,7 @@ static void a_head_comes_back_with_its_records(void **state)
     assert_true(h.indexed_ms == 7 && h.closed_ms == -1 && h.part_count == 2);
     assert_true(h.parts[0].number == 3 && h.parts[0].size == 100 && isinf(h.parts[0].lonely_ms));
     assert_true(h.parts[1].side == 1 && h.parts[1].least_ms == 1 && h.parts[1].last_ms == 2);
-    assert_true(h.parts[1].from_ms == 4 && h.parts[1].to_ms == 5);
+    assert_true(h.parts[1].from_ms == 4 && h.parts[1].to_ms == 5 && h.parts[1].piece == 6);
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(join_record_next(h.loose, &at, &r, NULL), 1);
         assert_true(r.time_ms == records[i].time_ms && r.until_ms == records[i].until_ms);
@@ -51,7 +58,7 @@ static void a_head_comes_back_with_its_records(void **state)
 
 static int read_all(struct slice bytes)
 {
-    struct join_header h;
+    OWNED_JOIN_HEADER h = {0};
     struct join_record r;
     size_t at = 0;
     int rc = join_header_read(bytes, &h, NULL);
@@ -83,7 +90,7 @@ static void a_head_of_another_form_is_damaged(void **state)
 {
     (void)state;
     const char bytes[26] = {1, [8] = 77};
-    struct join_header h;
+    OWNED_JOIN_HEADER h = {0};
     assert_int_equal(join_header_read((struct slice){bytes, sizeof bytes}, &h, NULL),
                      MILL_ECORRUPT);
 }
@@ -92,7 +99,7 @@ static void a_part_of_the_released_form_may_have_any_time(void **state)
 {
     (void)state;
     const char bytes[26 + 2 * 41] = {2, [17] = 2, [26 + 41] = 1, [26 + 41 + 8] = 9};
-    struct join_header h;
+    OWNED_JOIN_HEADER h = {0};
     assert_int_equal(join_header_read((struct slice){bytes, sizeof bytes}, &h, NULL), 0);
     assert_true(h.part_count == 2 && h.loose.size == 0);
     assert_true(h.parts[1].side == 1 && h.parts[1].number == 9);

@@ -106,9 +106,13 @@ static void compare(struct job_world *j, const char *join, int within, const boo
         uint8_t(*came)[RECORDS + 1] = memory_zero(RECORDS + 1, sizeof *came);
         bool has_met[RECORDS] = {false};
         make_events(events, seed, is_large ? 1 : KEYS);
+        if (!is_large && seed % 2 == 0) {
+            setenv("TIDEMILL_TEST_JOIN_BYTES", "1500", 1); /* most keys are paged */
+        }
         job_make(j, script);
         j->before_ms = j->watermark_ms = WATERMARK_NONE;
         run_all(j, events, seed <= rounds(3) ? FEW : MANY, came);
+        unsetenv("TIDEMILL_TEST_JOIN_BYTES");
         for (uint32_t l = 0; l < RECORDS; l++) {
             for (uint32_t r = 0; r < RECORDS; r++) {
                 bool is_pair = are_near(&events[l], &events[r], within);
