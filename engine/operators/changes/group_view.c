@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "operators/changes/parts.h"
+#include "operators/changes/session_set.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/key_value.h"
@@ -264,28 +265,25 @@ static void add_session(struct row_cursor *c, double last_ms, int *has_row, stru
 int group_view_sessions(const struct group_view *g, struct buffer *into, struct error *e)
 {
     double gap_ms = (double)strtoll(g->subject->detail, NULL, 10);
-    struct reader in;
-    struct reader sessions;
-    struct walk w;
-    reader_init(&in, g->kept.data, g->kept.size);
-    uint32_t count = reader_u32(&in);
-    struct slice bytes = reader_bytes(&in, count * (2 * sizeof(uint64_t) + 1));
-    if (in.failed) {
-        return state_form_damaged(g->subject, e);
+    struct row_place place = {.at = STATE_OF_SUBJECT(g->subject, g->group.group),
+                              .group = g->group,
+                              .tag = SESSION_ROWS_TAG};
+    OWNED_BUFFER list = {.max = into->max};
+    struct session_set set = {0};
+    struct row_cursor rows = {0};
+    struct row_session one;
+    uint32_t count = 0;
+    int rc = session_set_open(&set, &place, g->kept, e);
+    rc = rc == 0 ? row_cursor_open(&rows, &place, set.rows, STATE_EMPTY, e) : rc;
+    int has_row = rc == 0 ? row_cursor_next(&rows, e) : rc;
+    for (; has_row >= 0 && (rc = session_set_next(&set, 0, &one, e)) == 1; count++) {
+        mill_pack_map(&list, 4);
+        msgpack_add_number(&list, "start", (double)one.first_ms);
+        msgpack_add_number(&list, "end", (double)one.last_ms + gap_ms);
+        add_session(&rows, (double)one.last_ms, &has_row, &list, e);
     }
-    int rc =
-        walk_open(&w, g, first_set, reader_bytes(&in, reader_left(&in)), (struct slice){"", 0}, e);
-    rc = rc == 0 ? row_cursor_next(&w.cursor, e) : rc;
-    reader_init(&sessions, bytes.data, bytes.size);
-    mill_pack_array(into, count);
-    for (uint32_t i = 0; i < count; i++) {
-        mill_pack_map(into, 4);
-        msgpack_add_number(into, "start", (double)reader_u64(&sessions));
-        double last_ms = (double)reader_u64(&sessions);
-        (void)reader_u8(&sessions);
-        msgpack_add_number(into, "end", last_ms + gap_ms);
-        add_session(&w.cursor, last_ms, &rc, into, e);
-    }
-    row_cursor_close(&w.cursor);
-    return rc < 0 ? rc : 0;
+    state_form_add_list(&list, count, into);
+    row_cursor_close(&rows);
+    session_set_deinit(&set);
+    return has_row < 0 ? has_row : rc;
 }
