@@ -4,7 +4,8 @@
  *
  *     header  when to look at the key again, a list of its parts, and its newest records while they
  *             are small (`loose`)
- *     part    in AREA_PART: records of one side. A key that gets records in many epochs has
+ *     part    in AREA_PART: records of one side, up to about 1 MiB.
+ *             A key that gets records in many epochs has
  *             several: an epoch writes its new records together with those of a smaller, older
  *             part. So a record is written a few times, however many its key has
  *

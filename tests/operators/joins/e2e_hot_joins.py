@@ -1,5 +1,5 @@
-"""A batch may bring one key of a join more records than fit into a state, if most of them expire in
-it. The pairs are those of a search through all records. Each job has three batches."""
+"""One key of a join may have more records than fit into a state, or into memory. The pairs are those
+of a search through all records."""
 import json
 import random
 
@@ -7,7 +7,8 @@ import pytest
 
 import jobs
 import oracle
-from harness import check_equal
+from harness import DEBUG, check_equal
+from past_jobs import Job
 
 SCRIPT = """local events = job:file_stream("in", { format = "json", max_records_per_batch = 600 })
    :event_time("t", { max_delay = "50ms", unit = "ms" })
@@ -37,17 +38,65 @@ JOINS = {
 }
 
 
+def make_records(count):
+    chance = random.Random(1)
+    return [{"id": i, "t": 100 + i // 2 * 3 - chance.randrange(50),
+             "side": "left" if chance.random() < 0.2 else "right"} for i in range(count)]
+
+
+def rows_in(folder):
+    return [json.loads(line) for line in oracle.part_bytes(folder).splitlines()]
+
+
+def check_pairs(place, records, pairs_of):
+    sides = ([(r["t"], r["id"]) for r in records if r["side"] == s] for s in ("left", "right"))
+    check_equal(sorted(rows_in(place / "out")), sorted(pairs_of(*sides)), "pairs")
+    check_equal(jobs.letters_of(place), [], "letters")
+
+
 @pytest.mark.quick("latest")
 @pytest.mark.parametrize("name", list(JOINS))
 def test_a_hot_key_loses_no_record(place, name):
     join, pairs_of = JOINS[name]
-    chance = random.Random(1)
-    records = [{"id": i, "t": 100 + i // 2 * 3 - chance.randrange(50),
-                "side": "left" if chance.random() < 0.2 else "right"} for i in range(1300)]
+    records = make_records(1300)
     place.write("in/a.json", "".join(json.dumps(r) + "\n" for r in records))
     jobs.script(place, SCRIPT % join)
     jobs.run_once(place).exits(0)
-    sides = ([(r["t"], r["id"]) for r in records if r["side"] == s] for s in ("left", "right"))
-    rows = [json.loads(line) for line in oracle.part_bytes(place / "out").splitlines()]
-    check_equal(sorted(rows), sorted(pairs_of(*sides)), "pairs")
+    check_pairs(place, records, pairs_of)
+
+
+@pytest.mark.parametrize("name", ["outer"])
+def test_records_that_wait_may_exceed_a_state_and_are_shown_and_exported(place, name):
+    join, pairs_of = JOINS[name]
+    records = make_records(1300)
+    job = Job(place, SCRIPT.replace("50ms", "1100ms") % (join + ':named("j")'))
+    job.once(records[:700], "--keep-open")
     check_equal(jobs.letters_of(place), [], "letters")
+    shown = json.loads(job.ask("state", "--json").exits(0).out)
+    check_equal(len(shown["value"]["right"]) + shown["more_right"],
+                sum(r["side"] == "right" for r in records[:700]), "right records")
+    job.ask("state", "--export", "all.jsonl").exits(0)
+    job.ask("state", "j", "1", "--delete").exits(0)
+    job.ask("state", "--import", "all.jsonl").exits(0)
+    job.once(records[700:900], "--keep-open")
+    job.once(records[900:])
+    check_pairs(place, records, pairs_of)
+
+
+TIES = """local timed = job:file_stream("in", { format = "json", max_records_per_batch = 70 })
+   :event_time("t", { unit = "ms", max_delay = "1s" })
+local function side(name)
+   return timed:filter(e -> e.side == name):map_to_pair(function(e) return 1, e.id end)
+end
+side("left"):full_outer_join(side("right"), { within = "50ms" }):tumbling("1h"):list()
+   :to_files(mill.arg("out"))"""
+
+
+@pytest.mark.gate
+def test_ties_have_the_same_order_in_a_paged_key(place):
+    job = Job(place, TIES)
+    job.write([{**r, "t": r["t"] // 40 * 40} for r in make_records(400)])
+    for out, size in ("whole", "16000000"), ("paged", "1500"):
+        job.once([], "--data", f"{out}-data", "--set", f"out={out}", program=DEBUG,
+                 env={"TIDEMILL_TEST_JOIN_BYTES": size})
+    check_equal(rows_in(place / "paged"), rows_in(place / "whole"), "pairs")
