@@ -1,5 +1,6 @@
 #include "operators/state/call_forms.h"
 
+#include "operators/state/latest_form.h"
 #include "operators/state/state_value.h"
 #include "operators/state/timers.h"
 #include "pipeline/data/cell.h"
@@ -77,133 +78,12 @@ static const struct state_form form_of_calls = {.areas = AREAS,
                                                 .set = set_calls,
                                                 .values = &state_value_type};
 
-/* --- join_latest --- */
-
-/* Show an entry in the format of latest.h. @return its time; below 0 if the entry is damaged */
-static double add_entry(struct slice entry, struct buffer *into)
-{
-    uint32_t count = 0;
-    size_t at = msgpack_array_header(entry.data, entry.size, &count);
-    if (at == 0 || count != 4) {
-        return -1;
-    }
-    struct mill_cell time = cell_of_msgpack(msgpack_next(entry, &at));
-    struct mill_cell value = cell_of_msgpack(msgpack_next(entry, &at));
-    (void)msgpack_next(entry, &at);
-    if (value.kind == MILL_STRING && slice_equal(msgpack_next(entry, &at), MSGPACK_TRUE_VALUE)) {
-        value.kind = MILL_RECORD;
-    }
-    mill_pack_map(into, 2);
-    msgpack_add_number(into, "time", time.num);
-    msgpack_add_name(into, "value");
-    return cell_add_msgpack(&value, into) && time.kind == MILL_NUMBER ? time.num : -1;
-}
-
-/*
- * Show a side. Of the records up to `passed_ms` only the last counts; the earlier records stay in
- * the store until the key's next record.
- */
-static bool add_side(struct slice side, double passed_ms, struct buffer *into)
-{
-    OWNED_BUFFER list = {.max = into->max};
-    uint32_t count = 0;
-    uint32_t kept = 0;
-    size_t at = msgpack_array_header(side.data, side.size, &count);
-    for (uint32_t i = 0; i < count && at > 0; i++, kept++) {
-        size_t before = list.size;
-        double time_ms = add_entry(msgpack_next(side, &at), &list);
-        if (time_ms < 0) {
-            return false;
-        }
-        if (time_ms <= passed_ms) {
-            buffer_drop(&list, before);
-            kept = 0;
-        }
-    }
-    state_form_add_list(&list, kept, into);
-    return at > 0;
-}
-
-static int show_latest(const struct state_subject *s, const struct key_state *k,
-                       struct state_shown *into, struct error *e)
-{
-    struct state_value v;
-    int rc = state_value_read(k->items[0].value, &v, e);
-    if (rc != 0 || s->is_brief) {
-        return rc == 0 ? state_form_show_versioned(s, v.state, into, e) : rc;
-    }
-    uint32_t count = 0;
-    size_t at = msgpack_array_header(v.state.data, v.state.size, &count);
-    bool is_sound = at > 0 && count == 2;
-    mill_pack_map(&into->value, 2);
-    msgpack_add_name(&into->value, "left");
-    is_sound = is_sound && add_side(msgpack_next(v.state, &at), -1, &into->value);
-    msgpack_add_name(&into->value, "right");
-    is_sound =
-        is_sound && add_side(msgpack_next(v.state, &at), (double)s->watermark_ms, &into->value);
-    return is_sound ? 0 : state_form_damaged(s, e);
-}
-
-/* Copy the header of a list. @return the number of its elements */
-static uint32_t copy_header(struct slice all, size_t *at, struct buffer *into)
-{
-    uint32_t count = 0;
-    *at += msgpack_array_header(all.data + *at, all.size - *at, &count);
-    mill_pack_array(into, count);
-    return count;
-}
-
-/* Positions mean nothing in another job. Entries without one stay in their order. */
-static void add_without_positions(struct slice state, struct buffer *into)
-{
-    size_t at = 0;
-    for (uint32_t sides = copy_header(state, &at, into); sides > 0; sides--) {
-        for (uint32_t entries = copy_header(state, &at, into); entries > 0; entries--) {
-            uint32_t count = copy_header(state, &at, into);
-            for (uint32_t i = 0; i < count; i++) {
-                struct slice field = msgpack_next(state, &at);
-                if (i == 2) {
-                    mill_pack_boolean(into, false);
-                } else {
-                    (void)!buffer_append(into, field.data, field.size);
-                }
-            }
-        }
-    }
-}
-
-/* The key was shown first, which validates its value. */
-static int detach_latest(const struct state_subject *s, const struct key_state *k,
-                         struct key_items *into, struct error *e)
-{
-    OWNED_BUFFER value = {.max = SIZE_MAX / 2};
-    int rc = 0;
-    (void)s;
-    for (uint32_t i = 0; i < k->count && rc == 0; i++) {
-        struct key_item p = k->items[i];
-        struct state_value v;
-        if (p.area == AREA_VALUE && (rc = state_value_read(p.value, &v, e)) == 0) {
-            (void)!buffer_append(&value, p.value.data, (size_t)(v.state.data - p.value.data));
-            add_without_positions(v.state, &value);
-            p.value = buffer_slice(&value);
-        }
-        key_items_add(into, &p);
-    }
-    return rc;
-}
-
-static const struct state_form form_of_latest = {.areas = AREAS,
-                                                 .has_values = true,
-                                                 .show = show_latest,
-                                                 .detach = detach_latest,
-                                                 .values = &state_value_type};
-
 /* --- which form --- */
 
 const struct state_form *call_forms_of_with_state(const char *kind)
 {
     if (strcmp(kind, "join_latest") == 0) {
-        return &form_of_latest;
+        return &latest_form;
     }
     bool has_calls = strcmp(kind, "map_with_state") == 0 || strcmp(kind, "drop_duplicates") == 0;
     return has_calls ? &form_of_calls : NULL;

@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/failpoint.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "operators/state/latest_items.h"
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
@@ -33,12 +35,15 @@ void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_
         .chunk = chunk,
         .due_ms = rules->due_ms > 0 ? rules->due_ms - 1 : 0,
         .oldest_ms = earned_ms > rules->earliest_ms ? earned_ms : rules->earliest_ms,
+        .bytes_max = failpoint_limit("TIDEMILL_TEST_JOIN_BYTES", KEPT_BYTES_MAX),
         .newest.max = ENTRY_BYTES_MAX,
         .waiting.max = KEPT_BYTES_MAX,
         .right_bytes.max = KEPT_BYTES_MAX,
         .scratch.max = ENTRY_BYTES_MAX,
     };
     spool_init(&l->due, chunk->h->options.spill_folder);
+    spool_init(&l->coming[0], l->due.folder);
+    spool_init(&l->coming[1], l->due.folder);
     shuffle_init(&l->sorted, chunk->h->options.spill_folder, SORTED_MAX);
 }
 
@@ -49,6 +54,8 @@ void latest_deinit(struct latest *l)
     spool_deinit(&l->due);
     buffer_deinit(&l->scratch);
     buffer_deinit(&l->newest);
+    spool_deinit(&l->coming[0]);
+    spool_deinit(&l->coming[1]);
     shuffle_deinit(&l->sorted);
     memory_free(l->rights);
 }
@@ -80,6 +87,11 @@ static bool read_list(struct slice bytes, size_t *at, uint32_t *count)
     return size > 0;
 }
 
+static bool is_time(const struct mill_cell *c)
+{
+    return c->kind == MILL_NUMBER && c->num >= 0 && c->num < 0x1p63;
+}
+
 static struct entry read_entry(struct slice bytes, size_t *at)
 {
     size_t from = *at;
@@ -96,7 +108,7 @@ static struct entry read_entry(struct slice bytes, size_t *at)
             entry.position = position_get(last.data + 1);
         }
     }
-    if (time.kind != MILL_NUMBER || !(time.num >= 0 && time.num < 0x1p63) || last.size == 0) {
+    if (!is_time(&time) || last.size == 0) {
         return (struct entry){.time_ms = 0};
     }
     if (count == 4 && (uint8_t)last.data[0] == MSGPACK_TRUE && entry.value.kind == MILL_STRING) {
@@ -229,7 +241,29 @@ static int sort_passed(struct latest *l, struct error *e)
 
 static bool has_room(const struct latest *l, const struct entry *entry)
 {
-    return l->waiting.size + l->right_bytes.size + entry->bytes.size <= KEPT_BYTES_MAX;
+    return l->waiting.size + l->right_bytes.size + entry->bytes.size <= l->bytes_max;
+}
+
+static int add_coming(struct latest *l, uint8_t side, struct slice entries, struct error *e)
+{
+    int rc = 0;
+    for (size_t at = 0; at < entries.size && rc == 0;) {
+        struct slice entry = msgpack_next(entries, &at);
+        rc = entry.size == 0 ? damaged(e) : spool_add(&l->coming[side], entry.data, entry.size, e);
+    }
+    return rc;
+}
+
+/* Take the entries that wait out of the state. */
+static int begin_paging(struct latest *l, struct error *e)
+{
+    int rc = add_coming(l, 0, buffer_slice(&l->waiting), e);
+    rc = rc == 0 ? add_coming(l, 1, buffer_slice(&l->right_bytes), e) : rc;
+    buffer_clear(&l->waiting);
+    buffer_clear(&l->right_bytes);
+    l->waiting_count = l->right_count = 0;
+    l->is_paged = true;
+    return rc;
 }
 
 static int add_entry(struct latest *l, struct slice key, const struct entry *entry, bool is_left,
@@ -237,16 +271,23 @@ static int add_entry(struct latest *l, struct slice key, const struct entry *ent
 {
     if (is_left && entry->time_ms < l->due_ms) {
         l->is_changed = l->is_changed || !is_new;
+        l->given_ms = larger(l->given_ms, entry->time_ms + 1);
         return spool_add(&l->due, entry->bytes.data, entry->bytes.size, e);
     }
+    if (entry->bytes.size > KEPT_BYTES_MAX) {
+        l->is_changed = l->is_changed || !is_new;
+        return add_group(l, key, entry, NULL, e);
+    }
+    if (l->is_paged) {
+        return add_coming(l, !is_left, entry->bytes, e);
+    }
     int rc = l->was_full || has_room(l, entry) ? 0 : sort_passed(l, e);
-    bool is_passed = !is_left && entry->time_ms < l->oldest_ms;
-    if (rc != 0 || (l->was_full && is_passed && entry->bytes.size <= KEPT_BYTES_MAX)) {
+    if (rc != 0 || (l->was_full && !is_left && entry->time_ms < l->oldest_ms)) {
         return rc != 0 ? rc : add_sorted(l, entry, false, e);
     }
     if (!has_room(l, entry)) {
-        l->is_changed = l->is_changed || !is_new;
-        return add_group(l, key, entry, NULL, e);
+        rc = begin_paging(l, e);
+        return rc == 0 ? add_coming(l, !is_left, entry->bytes, e) : rc;
     }
     l->is_changed = l->is_changed || is_new;
     (is_left ? add_waiting : add_right)(l, entry);
@@ -258,7 +299,9 @@ static int add_stored(struct latest *l, const struct call_key *k, struct error *
     struct slice bytes = {k->state.ptr, k->state.kind == MILL_PACKED ? k->state.len : 0};
     size_t at = 0;
     uint32_t count = 0;
-    int rc = read_list(bytes, &at, &count) && count == 2 ? 0 : damaged(e);
+    int rc = read_list(bytes, &at, &count) && (count == 2 || count == 4) ? 0 : damaged(e);
+    bool has_items = count == 4;
+    l->is_paged = has_items;
     for (uint32_t side = 0; side < 2 && rc == 0; side++) {
         rc = read_list(bytes, &at, &count) ? 0 : damaged(e);
         for (uint32_t i = 0; i < count && rc == 0; i++) {
@@ -267,6 +310,11 @@ static int add_stored(struct latest *l, const struct call_key *k, struct error *
                      ? damaged(e)
                      : add_entry(l, k->key, &entry, side == 0, false, e);
         }
+    }
+    for (uint32_t side = 0; side < 2 && has_items && rc == 0; side++) {
+        struct mill_cell time = cell_of_msgpack(msgpack_next(bytes, &at));
+        rc = is_time(&time) ? 0 : damaged(e);
+        l->item_ms[side] = rc == 0 ? (uint64_t)time.num : 0;
     }
     return rc;
 }
@@ -283,9 +331,81 @@ static int open_key(struct latest *l, const struct call_key *k, struct error *e)
     l->next_ms = 0;
     l->is_open = true;
     l->is_sorted = true;
-    l->was_full = false;
+    l->was_full = l->is_paged = false;
+    l->item_ms[0] = l->item_ms[1] = 0;
     l->is_changed = false;
     return k->state.kind == MILL_EMPTY ? 0 : add_stored(l, k, e);
+}
+
+/* --- paged keys --- */
+
+/* Move the items of a side before a time to `sorted`. */
+static int take_items(struct latest *l, struct slice key, uint8_t side, uint64_t end_ms,
+                      struct error *e)
+{
+    if (l->item_ms[side] == 0 || l->item_ms[side] > end_ms) {
+        return 0;
+    }
+    const struct state_place *at = STATE_OF(l->chunk->task);
+    OWNED_CURSOR items = {0};
+    latest_items_open(&items, at, key, side, l->item_ms[side] - 1);
+    l->item_ms[side] = 0;
+    int rc = 0;
+    while (rc == 0 && (rc = state_cursor_next(&items, e)) == 1) {
+        struct entry entry = read_entry(items.item.value, &(size_t){0});
+        if (entry.bytes.size == 0 || entry.bytes.size > KEPT_BYTES_MAX) {
+            return damaged(e);
+        }
+        if (entry.time_ms >= end_ms) {
+            l->item_ms[side] = entry.time_ms + 1;
+            return 0;
+        }
+        l->given_ms = side == 0 ? larger(l->given_ms, entry.time_ms + 1) : l->given_ms;
+        state_remove(at, items.item);
+        rc = add_sorted(l, &entry, side == 0, e);
+    }
+    return rc;
+}
+
+static void put_item(struct latest *l, struct slice key, uint8_t side, const struct entry *entry)
+{
+    char name[LATEST_NAME_BYTES];
+    char *at = name + latest_name_begin(name, side, entry->time_ms);
+    position_put(at, &entry->position);
+    bytes_put_u64(at + POSITION_BYTES, l->chunk->h->epoch.number);
+    bytes_put_u64(at + POSITION_BYTES + sizeof(uint64_t), l->item_count++);
+    state_put(STATE_OF(l->chunk->task),
+              key_item_named(key_item_at(AREA_GROWING, 0, key), (struct slice){name, sizeof name}),
+              entry->bytes);
+    if (l->item_ms[side] == 0 || entry->time_ms < l->item_ms[side]) {
+        l->item_ms[side] = entry->time_ms + 1;
+    }
+}
+
+/* Move the entries of a side before a time to `sorted`, and keep the others as items. */
+static int page_side(struct latest *l, struct slice key, uint8_t side, uint64_t end_ms,
+                     struct error *e)
+{
+    OWNED_SPOOL_READER coming = {.spool = &l->coming[side]};
+    int rc = take_items(l, key, side, end_ms, e);
+    while (rc >= 0 && (rc = spool_next(&coming, e)) == 1) {
+        struct entry entry = read_entry(coming.entry, &(size_t){0});
+        if (entry.time_ms < end_ms) {
+            rc = add_sorted(l, &entry, side == 0, e);
+        } else {
+            put_item(l, key, side, &entry);
+        }
+    }
+    spool_clear(&l->coming[side]);
+    return rc;
+}
+
+/* The due lefts decide how far the rights are passed, so they come first. */
+static int page(struct latest *l, struct slice key, struct error *e)
+{
+    int rc = page_side(l, key, 0, l->due_ms, e);
+    l->next_ms = l->item_ms[0];
+    return rc == 0 ? page_side(l, key, 1, larger(l->given_ms, l->oldest_ms) + 1, e) : rc;
 }
 
 /* --- giving pairs --- */
@@ -329,7 +449,6 @@ static int give(struct latest *l, struct slice key, struct slice entry, struct p
     if (number != right->number) {
         *right = (struct partner){number, read_right(l, number)};
     }
-    l->given_ms = larger(l->given_ms, left.time_ms + 1);
     return add_group(l, key, &left, &right->value, e);
 }
 
@@ -386,14 +505,15 @@ static int give_large(struct latest *l, struct slice key, struct error *e)
     rc = rc == 0
              ? shard_read_own(l->chunk->task, &l->sorted, give_sorted, &(struct giving){l, key}, e)
              : rc;
-    if (rc == 0 && count_until(l, l->oldest_ms) == 0) {
+    if (rc == 0 && l->newest.size > 0 && count_until(l, l->oldest_ms) == 0) {
         struct entry newest = read_entry(buffer_slice(&l->newest), &(size_t){0});
-        if (has_room(l, &newest)) {
-            add_right(l, &newest);
-            qsort(l->rights, l->right_count, sizeof *l->rights, compare_rights);
-        } else {
-            rc = add_group(l, key, &newest, NULL, e);
+        if (!l->is_paged && !has_room(l, &newest)) {
+            rc = begin_paging(l, e);
+            rc = rc == 0 ? page_side(l, key, 0, 0, e) : rc;
+            rc = rc == 0 ? page_side(l, key, 1, 0, e) : rc;
         }
+        add_right(l, &newest);
+        qsort(l->rights, l->right_count, sizeof *l->rights, compare_rights);
     }
     buffer_clear(&l->newest);
     shuffle_clear(&l->sorted);
@@ -405,17 +525,21 @@ static int give_large(struct latest *l, struct slice key, struct error *e)
 /* @param first  index of the first right that stays */
 static struct mill_cell write_state(struct latest *l, uint32_t first)
 {
-    if (l->waiting_count == 0 && l->right_count == 0) {
+    bool has_items = l->item_ms[0] > 0 || l->item_ms[1] > 0;
+    if (!has_items && l->waiting_count == 0 && l->right_count == 0) {
         return (struct mill_cell){.kind = MILL_EMPTY};
     }
     struct buffer *b = &l->scratch;
     buffer_clear(b);
-    mill_pack_array(b, 2);
+    mill_pack_array(b, has_items ? 4 : 2);
     mill_pack_array(b, l->waiting_count);
     append(b, buffer_slice(&l->waiting));
     mill_pack_array(b, l->right_count - first);
     for (uint32_t i = first; i < l->right_count; i++) {
         append(b, (struct slice){l->right_bytes.data + l->rights[i].at, l->rights[i].size});
+    }
+    for (uint32_t side = 0; side < 2 && has_items; side++) {
+        mill_pack_number(b, (double)l->item_ms[side]);
     }
     return cell_bytes(MILL_PACKED, buffer_slice(b));
 }
@@ -425,7 +549,10 @@ static int close_key(struct latest *l, struct call_key *k, struct error *e)
     if (!l->is_sorted) {
         qsort(l->rights, l->right_count, sizeof *l->rights, compare_rights);
     }
-    int rc = l->sorted_count > 0 ? give_large(l, k->key, e) : give_due(l, k->key, e);
+    int rc = l->is_paged ? page(l, k->key, e) : 0;
+    if (rc == 0) {
+        rc = l->is_paged || l->sorted_count > 0 ? give_large(l, k->key, e) : give_due(l, k->key, e);
+    }
     /* Without input, and at the end of the input, the watermark moves only as far as given_ms. */
     uint32_t passed = count_until(l, larger(l->given_ms, l->oldest_ms));
     l->reached_ms = larger(l->reached_ms, l->given_ms);

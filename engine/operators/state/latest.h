@@ -8,13 +8,17 @@
  *                                     └─────────────────────────────────────────┘
  *
  *     state   msgpack: [lefts, rights], each a list of [time, value, position, is_text]. A record
- *             is the string of its JSON text, with is_text. Earlier versions have no position
+ *             is the string of its JSON text, with is_text. Earlier versions have no position.
+ *             A paged key adds latest.item_ms, as two numbers
  *
- * A group has the two sides as its cells, and the left record's time. A record for which the state
- * has no room is a group with one cell; the loop makes a dead letter of it.
+ * A group has the two sides as its cells, and the left record's time. A record that is larger than
+ * a state is a group with one cell; the loop makes a dead letter of it.
  *
  * A key whose rights do not fit into a state is *large*. The rights that the watermark passes are
  * sorted on disk then, together with the due lefts, whose pairs come by time.
+ *
+ * A large key is *paged* if even the records that wait do not fit. They are then items
+ * (latest_items.h), until none is left. Its state has only the newest right that was passed.
  *
  * Left records are not held as in the order of time (held.h), because pairs would then come by
  * time, and not in the order of arrival.
@@ -42,6 +46,9 @@ struct latest {
     uint64_t oldest_ms;  /**< no future left record is before this time */
     uint64_t reached_ms; /**< the least watermark at which the pairs so far are due; or 0 */
 
+    size_t bytes_max;    /**< of a state; tests lower it */
+    uint64_t item_count; /**< that the epoch has written */
+
     /* The key. */
     bool is_open;
     bool is_changed;   /**< its state is not as it is stored */
@@ -61,7 +68,10 @@ struct latest {
     uint64_t sorted_count;      /**< above 0: the key is large */
     struct mill_shuffle sorted; /**< entries, by time */
     struct buffer newest;       /**< the last right entry that was read from `sorted` */
-    struct buffer scratch;      /**< an entry; the state */
+    bool is_paged;
+    uint64_t item_ms[2];    /**< by side: the time of its first item plus 1; 0: it has none */
+    struct spool coming[2]; /**< by side: the entries of a paged key that are not items yet */
+    struct buffer scratch;  /**< an entry; the state */
 };
 
 void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_rules *rules);

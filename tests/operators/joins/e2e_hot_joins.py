@@ -65,7 +65,7 @@ def test_a_hot_key_loses_no_record(place, name):
     check_pairs(place, records, pairs_of)
 
 
-@pytest.mark.parametrize("name", ["outer"])
+@pytest.mark.parametrize("name", list(JOINS))
 def test_records_that_wait_may_exceed_a_state_and_are_shown_and_exported(place, name):
     join, pairs_of = JOINS[name]
     records = make_records(1300)

@@ -223,14 +223,14 @@ def test_left_records_that_need_not_wait_take_no_room_in_the_state(place):
     check_equal(rows_of(place), pairs_of(records), "pairs in the order of arrival")
 
 
-def test_a_left_record_that_has_no_room_to_wait_is_a_dead_letter(place):
+def test_left_records_that_wait_may_exceed_a_state(place):
     write_records(place, [{"id": i, "t": 7, "k": 1, "side": "left", "pad": 6000000}
                           for i in range(3)])
     jobs.script(place, SOURCE % 5000 + JOIN)
-    jobs.run_once(place, "job.lua", "--keep-open").says("the state is larger than 16 MiB")
+    jobs.run_once(place, "job.lua", "--keep-open").exits(0)
     jobs.run_once(place)
-    check_equal(rows_of(place), [[1, 0, -1], [1, 1, -1]], "pairs")
-    check(len(jobs.letters_of(place)) == 1, "not one letter")
+    check_equal(rows_of(place), [[1, 0, -1], [1, 1, -1], [1, 2, -1]], "pairs")
+    check_equal(jobs.letters_of(place), [], "letters")
 
 
 SHARING = """local NONE = {}

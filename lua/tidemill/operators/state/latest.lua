@@ -8,8 +8,7 @@ local views = require "tidemill.values.views"
 local M = {}
 
 local function no_room()
-   error("the state is larger than 16 MiB: too many records of the key wait for the watermark. "
-      .. "Shorten max_delay, or keep fewer fields", 0)
+   error("the record is larger than 16 MiB, so it cannot wait. Keep fewer fields", 0)
 end
 
 --- Makes the function that reads a side: nil if it is missing, and a record as a table.
