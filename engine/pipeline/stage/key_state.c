@@ -155,6 +155,7 @@ static int read_range(struct key_reader *r, enum key_area area, struct slice fro
             store_iterate_end(i);
             i = store_iterate(r->store, STORE_STATE,
                               (struct slice){next, item_key_step_over(next, size)}, to);
+            rc = 0;
         }
     }
     return rc;

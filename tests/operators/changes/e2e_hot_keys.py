@@ -66,10 +66,13 @@ def test_sessions_of_one_key(place, size):
 
 @pytest.mark.gate
 def test_a_join_of_one_key(place):
-    job = Job(place, ROWS + """rows:filter(|_, e| -> e.id % 20 == 0):full_outer_join(rows)
+    job = Job(place, ROWS + """rows:filter(|_, e| -> e.id % 20 == 0):full_outer_join(rows):named("j")
        :map_values(p -> { p.left.id, p.left.n, p.right.id, p.right.n }):changes():to_files("out")""")
     for rows, _ in runs(job, 3, 60, 10):
         check_equal(sorted(current(place)),
                     sorted([a["id"], a["n"], b["id"], b["n"]] for a in rows for b in rows
                            if a["id"] % 20 == 0),
                     "pairs")
+    lines = map(json.loads, job.ask("state", "j", "--export", "-").exits(0).out.splitlines())
+    check_equal([line["value"]["right"]["count"] for line in lines if "key" in line], [len(rows)],
+                "kept rows")
