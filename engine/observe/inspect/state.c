@@ -23,7 +23,7 @@ int state_look_open(struct state_look *l, struct store *store, const struct iden
         return error_set(e, MILL_ENOSPC, "the data directory is closed until the disk has room");
     }
     int rc = state_subject_init(&l->subject, store, member, e);
-    l->subject.is_brief = true;
+    l->subject.is_brief = l->subject.is_raw = true;
     key_reader_init(&l->reader, store, member->number, l->subject.form->areas);
     state_shown_init(&l->shown);
     return rc;
@@ -142,6 +142,7 @@ static int answer(struct store *store, const struct identity_set *members, uint3
     }
     struct list l = {.states.max = into->max, .has_held = pack_has(request, "held")};
     int rc = state_look_open(&l.look, store, members, pack_find_text(request, "operator", ""), e);
+    l.look.subject.is_raw = !pack_has(request, "readable");
     l.look.reader.skipped_shards = SHARDS_ALL & ~shards;
     rc = rc == 0 ? add_states(&l, request, e) : rc;
     if (rc == 0) {

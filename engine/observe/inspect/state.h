@@ -16,7 +16,7 @@
  * @param request  {operator = its name, key = value, after = value, limit = number}; names may be
  *     missing. `after` is the last key of a list: the answer has the keys that follow it. With
  *     `held`, it also has keys that have only held records. With `operators`, the answer is a list
- *     of {operator, is_default} instead
+ *     of {operator, is_default} instead. With `readable`, values are for a person
  * @param into  gets a list of {key = JSON text, value = the state, more = what else the key has,
  *     such as timers}; either `value` or `more` may be missing
  * @return 0; MILL_EINVAL: there is no such operator; what the store says

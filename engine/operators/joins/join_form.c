@@ -10,10 +10,9 @@
 
 #include "base/text.h"
 #include "operators/joins/join_parts.h"
+#include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/stage/state_form.h"
-
-#define SHOWN_BRIEF 100 /* records of a side */
 
 /* Goes through the records of a key that have not expired: its parts, and then its header. */
 struct walk {
@@ -36,7 +35,8 @@ static int walk_open(struct walk *w, const struct state_subject *s, const struct
     join_parts_init(&w->parts, STATE_OF_SUBJECT(s, k->group), NULL);
     w->parts.key = k->key;
     int rc = join_header_read(k->items[0].value, &w->header, e);
-    w->closed_ms = fmax(w->header.closed_ms, (double)s->watermark_ms);
+    w->closed_ms =
+        s->is_raw ? w->header.closed_ms : fmax(w->header.closed_ms, (double)s->watermark_ms);
     return rc;
 }
 
@@ -82,9 +82,27 @@ static int walk_next(struct walk *w, struct join_record *r, struct error *e)
     return rc;
 }
 
+static void add_raw(const struct join_record *r, struct buffer *into)
+{
+    struct slice text = msgpack_record(r->value);
+    mill_pack_array(into, 4);
+    mill_pack_number(into, r->time_ms);
+    if (text.data != NULL) {
+        mill_pack_string(into, text.data, text.size);
+    } else if (buffer_append(into, r->value.data, r->value.size) != 0) {
+        into->failed = true;
+    }
+    mill_pack_boolean(into, r->is_matched);
+    mill_pack_boolean(into, text.data != NULL);
+}
+
 static int add_record(const struct state_subject *s, const struct join_record *r,
                       struct buffer *into, struct error *e)
 {
+    if (s->is_raw) {
+        add_raw(r, into);
+        return 0;
+    }
     /* On a side that is never given alone, is_matched depends on which record came first. */
     bool is_matched =
         r->is_matched && (text_starts_with(s->kind, "full_") ||
@@ -114,14 +132,12 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
             continue;
         }
         rc = add_record(s, &r, r.side == 0 ? &left : &right, e);
-        w.counts_only[r.side] =
-            ++counts[r.side] == SHOWN_BRIEF && s->is_brief && !s->shows_all_rows;
+        w.counts_only[r.side] = state_form_ends_side(s, ++counts[r.side]);
     }
-    if (counts[0] + counts[1] > 0) {
-        mill_pack_map(&into->value, 2);
-        msgpack_add_name(&into->value, "left");
+    if (counts[0] + counts[1] > 0 || s->is_raw) {
+        state_form_begin_side(s, 0, &into->value);
         state_form_add_list(&left, counts[0], &into->value);
-        msgpack_add_name(&into->value, "right");
+        state_form_begin_side(s, 1, &into->value);
         state_form_add_list(&right, counts[1], &into->value);
     }
     for (uint32_t side = 0; side < 2; side++) {

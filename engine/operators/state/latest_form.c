@@ -7,8 +7,6 @@
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/data/msgpack_short.h"
 
-#define SHOWN_BRIEF 100 /* records of a side */
-
 /* The fields of an entry: latest.h. */
 enum { ENTRY_TIME, ENTRY_VALUE, ENTRY_POSITION, ENTRY_IS_TEXT, ENTRY_FIELDS };
 
@@ -33,7 +31,7 @@ static bool add_shown(struct side_list *list, const struct slice fields[ENTRY_FI
         buffer_clear(&list->bytes);
         list->count = 0;
     }
-    if (list->count == SHOWN_BRIEF && list->s->is_brief && !list->s->shows_all_rows) {
+    if (state_form_ends_side(list->s, list->count)) {
         list->skipped++;
         return true;
     }
@@ -108,10 +106,9 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
 {
     struct state_value v;
     int rc = state_value_read(k->items[0].value, &v, e);
-    mill_pack_map(&into->value, 2);
     for (uint8_t side = 0; side < 2 && rc == 0; side++) {
-        struct side_list list = {s, side, .add = add_shown};
-        msgpack_add_name(&into->value, side == 0 ? "left" : "right");
+        struct side_list list = {s, side, .add = s->is_raw ? add_detached : add_shown};
+        state_form_begin_side(s, side, &into->value);
         rc = add_side(&list, k, v.state, &into->value, e);
         if (list.skipped > 0) {
             mill_pack_number(state_shown_more(into, side == 0 ? "more_left" : "more_right"),

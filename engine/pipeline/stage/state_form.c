@@ -265,6 +265,16 @@ void state_form_add_list(const struct buffer *items, uint32_t count, struct buff
     into->failed = into->failed || items->failed;
 }
 
+void state_form_begin_side(const struct state_subject *s, uint32_t side, struct buffer *into)
+{
+    if (side == 0) {
+        (s->is_raw ? mill_pack_array : mill_pack_map)(into, 2);
+    }
+    if (!s->is_raw) {
+        msgpack_add_name(into, side == 0 ? "left" : "right");
+    }
+}
+
 void state_form_add_digest(uint64_t digest, struct buffer *into)
 {
     OWNED char *text = text_format("%016" PRIx64, digest);

@@ -31,8 +31,9 @@ struct state_subject {
     int64_t watermark_ms; /**< a lower bound of its watermark; WATERMARK_NONE */
     int64_t time_ms;      /**< of the newest batch, as windows over batches have it */
     int64_t clock_ms;     /**< of that batch, as timeouts have it */
-    bool is_brief;        /**< for a person's glance: `value` may be shorter, or as it is stored */
-    bool shows_all_rows;  /**< sets of changing rows are not cut short */
+    bool is_brief;        /**< for a person's glance: `value` may be shorter */
+    bool is_raw; /**< for programs, which rely on the released form: lists in place of names */
+    bool shows_all_rows; /**< sets of changing rows are not cut short */
 };
 
 /** What a key has, as msgpack. */
@@ -138,6 +139,14 @@ struct buffer *state_shown_more(struct state_shown *shown, const char *name);
 bool state_form_add_value(struct slice value, struct buffer *into);
 /** Append a list. @param items  msgpack, one after the other */
 void state_form_add_list(const struct buffer *items, uint32_t count, struct buffer *into);
+/** Begin a side of a join, 0 and then 1. Its list follows. */
+void state_form_begin_side(const struct state_subject *s, uint32_t side, struct buffer *into);
+/** Whether a side shows no more than so many records. */
+static inline bool state_form_ends_side(const struct state_subject *s, uint32_t count)
+{
+    enum { SHOWN_BRIEF = 100 };
+    return count == SHOWN_BRIEF && s->is_brief && !s->is_raw;
+}
 /** Append a name and its value: a hash that stands for more than is shown. */
 void state_form_add_digest(uint64_t digest, struct buffer *into);
 /* These two append what is shown of a sketch (pipeline/data/aggregate/sketch.h). */

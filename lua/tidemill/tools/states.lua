@@ -71,7 +71,8 @@ end
 --- @param with_held boolean? keys that have only held records count too
 local function ask_state(options, with_held)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
-      held = with_held, after = options.after and key_after(options) }
+      held = with_held, after = options.after and key_after(options),
+      readable = not options.json or nil }
    local answer, err, code = ask_all(options, "state", request)
    request.key = options.key and printed_key(options.key)
    if answer and answer[1] or request.key == options.key then return answer, err, code end

@@ -72,8 +72,8 @@ def test_records_that_wait_may_exceed_a_state_and_are_shown_and_exported(place, 
     job = Job(place, SCRIPT.replace("50ms", "1100ms") % (join + ':named("j")'))
     job.once(records[:700], "--keep-open")
     check_equal(jobs.letters_of(place), [], "letters")
-    shown = json.loads(job.ask("state", "--json").exits(0).out)
-    check_equal(len(shown["value"]["right"]) + shown["more_right"],
+    _, value, more = map(json.loads, job.ask("state").exits(0).out.split())
+    check_equal(len(value["right"]) + more["more_right"],
                 sum(r["side"] == "right" for r in records[:700]), "right records")
     job.ask("state", "--export", "all.jsonl").exits(0)
     job.ask("state", "j", "1", "--delete").exits(0)

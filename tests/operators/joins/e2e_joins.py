@@ -109,8 +109,12 @@ return job
         return {state["key"]: state["value"] for state in map(json.loads, lines)}
 
     wait_until(lambda: len(states()) == 2, "both keys have a state")
+    shown = [[r["at"], json.dumps(r), r["key"] == 1, True] for r in records]
+    check_equal(states(), {1: [[shown[0]], [shown[1]]], 2: [[shown[2]], []]}, "states")
+    table = dict(line.split(None, 1) for line in place.run("state", "job").out.splitlines())
     shown = [{"time": r["at"], "value": r} for r in records]
-    check_equal(states(), {1: {"left": [{**shown[0], "matched": True}], "right": [shown[1]]},
-                           2: {"left": [shown[2]], "right": []}}, "states")
+    check_equal({int(key): json.loads(value) for key, value in table.items()},
+                {1: {"left": [{**shown[0], "matched": True}], "right": [shown[1]]},
+                 2: {"left": [shown[2]], "right": []}}, "states for a person")
     place.run("stop", "job").exits(0)
     running.wait().exits(0)
