@@ -84,7 +84,7 @@ JOBS = {
     "running_last": Job(lambda n: n // BATCH, each),
     "running_top": Job(lambda n: 3 * n // BATCH, each),
     "join": Job(lambda n: n - 1, half),
-    "join_waiting": Job(lambda n: n - 1, half, 600_000),
+    "join_waiting": Job(lambda n: n - 1, half),
     "outer_join": Job(lambda n: n - 1, half),
     "join_until": Job(half, half),
     "join_latest": Job(half, half),

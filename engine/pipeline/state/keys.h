@@ -32,6 +32,7 @@
  * The keys of PARTS begin with an operator's number, and a number u64 that ascends with the epochs:
  *
  *     key group u16, key                                  AREA_PART
+ *     key group u16, 0xfe, number u32, key                a further piece of a join's part
  *     key group u16, 0xff, number u64                     a block of a slice
  */
 #pragma once
