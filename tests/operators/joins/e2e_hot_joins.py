@@ -100,3 +100,19 @@ def test_ties_have_the_same_order_in_a_paged_key(place):
         job.once([], "--data", f"{out}-data", "--set", f"out={out}", program=DEBUG,
                  env={"TIDEMILL_TEST_JOIN_BYTES": size})
     check_equal(rows_in(place / "paged"), rows_in(place / "whole"), "pairs")
+
+
+@pytest.mark.gate
+def test_a_batch_that_fails_leaves_the_stored_records_as_they_were(place):
+    """The batch writes 8 MB again, without the records that have expired."""
+    job = Job(place, """local timed = events:event_time("t", { unit = "ms", max_delay = "0s" })
+local function side(name) return timed:filter(function(e) return e.side == name end):key_by("k") end
+side("left"):left_outer_join(side("right"), { within = "10s" })
+   :map(function(_, v) return { v.left.id, v.right ~= nil } end):to_files("out")""", options="")
+    job.once([{"k": 1, "side": "left", "id": i, "t": 100_000 if i % 100 else 91_000,
+               "pad": "x" * 1000} for i in range(8000)], "--keep-open")
+    job.write([{"k": 1, "side": "right", "t": 105_000}])
+    place.run("run", "--once", "--keep-open", "job.lua", program=DEBUG,
+              env={"TIDEMILL_FAILPOINT": "commit_before_write:kill@1"}).exits(-9)
+    job.once([])
+    check_equal(sorted(rows_in(place / "out")), [[i, i % 100 != 0] for i in range(8000)], "rows")

@@ -27,7 +27,9 @@ void state_write(const struct state_place *at, const struct key_item *item, stru
     ITEM_KEY(room);
     check(item->key.size > 0);
     struct slice key = item_key_make(&room, at->operator_number, item);
-    if (item->area == AREA_PART && value.data != NULL && at->batch == NULL) {
+    /* A part of an earlier epoch is committed, so its new version must wait for the commit. */
+    if (item->area == AREA_PART && value.data != NULL && at->batch == NULL &&
+        item->time_ms >= part_number(at->delta->epoch, 0)) {
         delta_put_part(at->delta, at->stage, at->shard, key, value);
         return;
     }
