@@ -116,6 +116,20 @@ def test_timers_are_shown_and_stay_when_a_value_is_changed(place):
                 "the timers' rows")
 
 
+@pytest.mark.gate
+def test_an_imported_row_gives_way_to_a_record_of_its_time(place):
+    body = """events:event_time("t", { unit = "ms", max_delay = "1h" }):key_by("k")
+   :map_values(function(e) return e.v end):latest():to_stdout()"""
+    job = Job(place, body)
+    job.once([{"k": "a", "t": 5000, "v": v} for v in ("older", "old")], "--keep-open")
+    job.ask("state", "--export", "all.jsonl").exits(0)
+    (place / "in/0001.jsonl").unlink()
+    other = Job(place, body, name="other")
+    place.run("state", "--data", other.data, "--import", "all.jsonl").exits(0)
+    other.once([{"k": "a", "t": 5000, "v": "new"}])
+    check_equal(values(other), {"a": "new"}, "the rows")
+
+
 @pytest.mark.gate("left_first")
 @pytest.mark.parametrize("order", ["left first", "right first"])
 def test_a_join_shows_the_same_whichever_side_came_first(place, order):

@@ -131,6 +131,26 @@ static int set_latest(const struct state_subject *s, const struct key_state *k, 
     return 0;
 }
 
+/* Positions mean nothing in another job. A zero position gives way to any record of its time. */
+static int detach_latest(const struct state_subject *s, const struct key_state *k,
+                         struct key_items *into, struct error *e)
+{
+    for (uint32_t i = 0; i < k->count; i++) {
+        struct key_item group = k->items[i];
+        struct latest_row row;
+        if (!read_latest(&group, &row)) {
+            return state_form_damaged(s, e);
+        }
+        OWNED char *value = memory_copy(group.value.data, group.value.size);
+        if (row.version.position != NULL) {
+            memset(value + (row.version.position - group.value.data), 0, POSITION_BYTES);
+        }
+        group.value.data = value;
+        key_items_add(into, &group);
+    }
+    return 0;
+}
+
 /* Only the script knows the ttl. So a row also gets a deadline that has passed, at which the stage
  * works out the right one. */
 static int follow_latest(struct state_change *c, const struct key_state *k, bool is_put,
@@ -196,6 +216,7 @@ const struct state_form *changes_form_of_latest(const char *kind)
     static const struct state_form form = {.areas = AREA_BIT(AREA_GROUP),
                                            .show = show_latest,
                                            .shows_rows = has_no_windows,
+                                           .detach = detach_latest,
                                            .set = set_latest,
                                            .follow = follow_latest};
     return is(kind, "latest") || is(kind, "debezium") ? &form
