@@ -116,3 +116,9 @@ side("left"):left_outer_join(side("right"), { within = "10s" })
               env={"TIDEMILL_FAILPOINT": "commit_before_write:kill@1"}).exits(-9)
     job.once([])
     check_equal(sorted(rows_in(place / "out")), [[i, i % 100 != 0] for i in range(8000)], "rows")
+
+
+def test_an_export_warns_of_a_key_that_no_import_takes(place):
+    job = Job(place, SCRIPT % 'join(side("right", 1000000), { within = "1h" })')
+    job.once([{"id": i, "t": 100, "side": "right"} for i in range(130)], "--keep-open")
+    job.ask("state", "--export", "all.jsonl").exits(0).says("the key 1 has more than 256 MiB")

@@ -4,12 +4,14 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_exact.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/flow/watermark.h"
+#include "pipeline/stage/edit/state_edit.h"
 #include "pipeline/stage/edit/state_lines.h"
 #include "pipeline/stage/edit/whole_state.h"
 #include "pipeline/state/epoch_record.h"
@@ -198,6 +200,15 @@ static int add_key(struct exporting *w, const struct state_subject *s, const str
     return rc < 0 ? rc : 0;
 }
 
+static void warn_of_long_line(const struct state_subject *s, struct slice key)
+{
+    OWNED_BUFFER text = {.max = BYTES_MAX};
+    (void)!json_add_key(&text, key.data, key.size);
+    log_warn("%s: the line of the key %.*s has more than 256 MiB, so it cannot be imported. To "
+             "move this state, use `tidemill backup`",
+             s->name, (int)text.size, text.data);
+}
+
 static int add_keys(struct exporting *w, const struct state_subject *s, struct error *e)
 {
     struct key_reader reader;
@@ -205,7 +216,11 @@ static int add_keys(struct exporting *w, const struct state_subject *s, struct e
     int rc = 0;
     key_reader_init(&reader, s->store, s->number, s->form->areas);
     while (rc == 0 && (rc = key_reader_next(&reader, &k, e)) == 1) {
+        size_t begin = w->lines.size;
         rc = add_key(w, s, &k, e);
+        if (w->lines.size - begin > STATE_EDIT_BYTES_MAX) {
+            warn_of_long_line(s, k.key);
+        }
         rc = rc == 0 ? write_lines(w, WRITE_BYTES, e) : rc;
     }
     key_reader_deinit(&reader);
