@@ -586,9 +586,15 @@ static void watch_state(struct join_watch *w, struct slice key, struct slice sto
     if (state_value_read(stored, &value, &ignored) != 0 || !read_list(value.state, &at, &count)) {
         return;
     }
+    bool has_records[2];
+    bool is_paged = count > 2;
     for (int side = 0; side < 2; side++) {
         size_t first = 0;
-        if (read_list(msgpack_next(value.state, &at), &first, &count) && count > 0) {
+        has_records[side] = read_list(msgpack_next(value.state, &at), &first, &count) && count > 0;
+    }
+    for (int side = 0; side < 2; side++) {
+        bool has_items = is_paged && cell_of_msgpack(msgpack_next(value.state, &at)).num > 0;
+        if (has_records[side] || has_items) {
             join_watch_add(w, (struct side_key){key, 0, side == 1});
         }
     }

@@ -95,10 +95,11 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
     return rc < 0 ? rc : 0;
 }
 
-/* Add a tally to a size. An unfinished tally is extrapolated to all `groups`. */
+/* Add a tally to a size. An unfinished tally is extrapolated to all `groups`, unless most
+ * of it is of one group, as with a hot key. */
 static void add(struct state_size *size, const struct tally *t, uint32_t groups)
 {
-    bool is_known = !t->has_ended && t->whole.entries > 0 && t->group > 0;
+    bool is_known = !t->has_ended && t->whole.entries > t->all.entries / 4 && t->group > 0;
     const struct sum *sum = is_known ? &t->whole : &t->all;
     double factor = is_known ? (double)groups / t->group : 1;
     size->entries += (double)sum->states * factor;
