@@ -118,11 +118,7 @@ static int add_mark(struct scan *s, struct slice key, struct change_window windo
         .key_group = first_group_of_shard(s->task->shard),
         .cell = {.kind = MILL_NUMBER},
     };
-    int rc = shuffle_add_entry(s->marks, &mark);
-    if (rc != 0) {
-        *e = s->marks->error;
-    }
-    return rc;
+    return shuffle_put(s->marks, &mark, e);
 }
 
 static int remove_expired(void *context, const struct key_item *item, struct error *e)

@@ -14,10 +14,7 @@ static int spill_items(struct session_items *s, struct error *e)
         struct shuffle_entry entry = {.key = item->name.data,
                                       .key_size = (uint32_t)item->name.size,
                                       .cell = cell_bytes(MILL_PACKED, item->value)};
-        rc = shuffle_add_entry(&s->many, &entry);
-    }
-    if (rc != 0) {
-        *e = s->many.error;
+        rc = shuffle_put(&s->many, &entry, e);
     }
     s->count = 0;
     arena_reset(&s->arena);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/search.h"
 
 #define LOOSE_MAX     1024 /* bytes of records in a header, which is written with each change */
 #define PART_BYTES(k) ((k)->memory_bytes / 16) /* a part of this size takes no more records */
@@ -301,16 +302,7 @@ static void widen(const struct join_keep *k, struct join_part *p, const struct j
 /* Returns where the records of a part begin. A side has them in the order of their parts. */
 static uint32_t find_first(const struct join_list_of_side *all, uint32_t part)
 {
-    uint32_t low = 0;
-    for (uint32_t high = all->count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (all->records[middle].part < part) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, all->count, all->records[i].part < part);
 }
 
 /* Add a record to a part, unless it has expired. A paged key may still need it then.

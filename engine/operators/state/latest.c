@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/search.h"
 #include "operators/state/latest_items.h"
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
@@ -206,11 +207,7 @@ static int add_sorted(struct latest *l, const struct entry *entry, bool is_left,
         .position = entry->position,
     };
     sorted.position.partition |= is_left ? IS_LEFT : 0;
-    int rc = shuffle_add_entry(&l->sorted, &sorted);
-    if (rc != 0) {
-        *e = l->sorted.error;
-    }
-    return rc;
+    return shuffle_put(&l->sorted, &sorted, e);
 }
 
 /* Move the rights that the watermark has passed to `sorted`, which makes the key large. */
@@ -413,16 +410,7 @@ static int page(struct latest *l, struct slice key, struct error *e)
 /* Count the rights at or before `time_ms`. The last of them is the newest. */
 static uint32_t count_until(const struct latest *l, uint64_t time_ms)
 {
-    uint32_t low = 0;
-    for (uint32_t high = l->right_count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (l->rights[middle].time_ms <= time_ms) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, l->right_count, l->rights[i].time_ms <= time_ms);
 }
 
 /* Returns the value of right `number`, from 1. For 0: that of l->newest, which may be empty. */

@@ -157,11 +157,7 @@ static int add_closing(struct element_run *w, int64_t end_ms, struct slice eleme
     entry->key = w->key.data;
     entry->key_size = (uint32_t)w->key.size;
     entry->key_group = first_group_of_shard(w->c->task->shard);
-    int rc = shuffle_add_entry(w->windows, entry);
-    if (rc != 0) {
-        *e = w->windows->error;
-    }
-    return rc;
+    return shuffle_put(w->windows, entry, e);
 }
 
 static int contribute(struct element_run *w, struct slice element, const struct mill_cell *value,

@@ -130,11 +130,7 @@ static int add_sorted(void *context, const struct key_item *item, struct error *
         .origin = item->area == AREA_EARLIER,
         .cell = cell_bytes(MILL_PACKED, r.value),
     };
-    rc = shuffle_add_entry(into, &entry);
-    if (rc != 0) {
-        *e = into->error;
-    }
-    return rc;
+    return shuffle_put(into, &entry, e);
 }
 
 int fill_store_sort(struct fill_store *s, struct mill_shuffle *into, struct error *e)

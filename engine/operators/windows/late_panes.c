@@ -49,11 +49,7 @@ int late_panes_add(struct late_panes *l, struct slice key, int64_t pane_ms, stru
         .order = (uint64_t)pane_ms,
         .cell = {.kind = MILL_NUMBER},
     };
-    int rc = shuffle_add_entry(&l->marks, &mark);
-    if (rc != 0) {
-        *e = l->marks.error;
-    }
-    return rc;
+    return shuffle_put(&l->marks, &mark, e);
 }
 
 struct reading {

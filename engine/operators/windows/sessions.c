@@ -109,11 +109,7 @@ static int add_migrating(void *context, const struct key_item *item, struct erro
         .origin = (uint64_t)s.span.last_ms,
         .cell = {.kind = MILL_NUMBER, .num = 1},
     };
-    int rc = shuffle_add_entry(marks, &mark);
-    if (rc != 0) {
-        *e = marks->error;
-    }
-    return rc;
+    return shuffle_put(marks, &mark, e);
 }
 
 /* Sessions that end before the returned time are closed. */
