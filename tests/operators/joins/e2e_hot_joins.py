@@ -113,7 +113,7 @@ side("left"):left_outer_join(side("right"), { within = "10s" })
                "pad": "x" * 1000} for i in range(8000)], "--keep-open")
     job.write([{"k": 1, "side": "right", "t": 105_000}])
     place.run("run", "--once", "--keep-open", "job.lua", program=DEBUG,
-              env={"TIDEMILL_FAILPOINT": "commit_before_write:kill@1"}).exits(-9)
+              env={"TIDEMILL_FAILPOINT": "commit_before_write:kill@1"}, may_die=True).exits(-9)
     job.once([])
     check_equal(sorted(rows_in(place / "out")), [[i, i % 100 != 0] for i in range(8000)], "rows")
 

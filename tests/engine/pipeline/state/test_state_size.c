@@ -72,6 +72,21 @@ static void is_about(const struct state_size *size, double entries, size_t head_
     assert_true(each < (double)(head_bytes + KEY_BYTES + VALUE_BYTES) + 0.01);
 }
 
+static void a_hot_key_among_a_few_others_gives_a_lower_bound(void **state)
+{
+    (void)state;
+    struct entries x = begin();
+    for (uint32_t i = 0; i < 9000; i++) {
+        char text[KEY_BYTES + 1];
+        char header[STATE_KEY_HEADER_BYTES];
+        snprintf(text, sizeof text, "%08u", i);
+        store_state_header(header, OPERATOR, (uint16_t)(STORE_KEPT_GROUP + (i >= 10)));
+        put(&x, header, sizeof header, text);
+    }
+    struct state_size size = end(&x, false);
+    assert_true(size.kind == SIZE_AT_LEAST && size.entries > 1000);
+}
+
 static void a_small_state_is_counted(void **state)
 {
     (void)state;
@@ -203,6 +218,7 @@ TEST_SUITE()
         cmocka_unit_test(other_shards_are_left_out),
         cmocka_unit_test(parts_of_a_state_count_as_bytes),
         cmocka_unit_test(kept_sessions_count_without_their_notes),
+        cmocka_unit_test(a_hot_key_among_a_few_others_gives_a_lower_bound),
         cmocka_unit_test(a_small_state_is_counted),
         cmocka_unit_test(a_large_state_is_estimated),
         cmocka_unit_test(many_entries_of_one_key_are_not_those_of_all),
