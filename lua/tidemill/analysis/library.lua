@@ -21,6 +21,7 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field passes integer? it calls its first argument with the arguments from this one on
 ---@field calls_back boolean? it calls the functions that it gets with members of the first argument
 ---@field reads_clock boolean?
+---@field is_random boolean?
 ---@field prints boolean? a person would notice if it ran twice
 ---@field is_unknown boolean? no optimization may rely on what it leaves unchanged
 ---@field hides boolean? it reaches tables or code in a way that is not followed
@@ -63,6 +64,7 @@ local EFFECTS = {
    ["mill.copy"] = NONE, ["mill.with"] = NONE, ["mill.pick"] = NONE, ["mill.fields"] = NONE,
 
    ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.date"] = CLOCK, ["os.clock"] = CLOCK,
+   ["math.random"] = { is_random = true },
    print = PRINTS, ["io.*"] = PRINTS, ["os.execute"] = PRINTS,
 
    ["coroutine.*"] = HIDES, ["debug.*"] = HIDES, getfenv = HIDES, setfenv = HIDES, require = HIDES,

@@ -129,6 +129,15 @@ local function without_line(mistake)
    return (mistake.text:gsub(" at " .. mistake.line:gsub("%p", "%%%0") .. "%f[%D]", "", 1))
 end
 
+--- Warn of the caches that may be state. The first edition warns of all caches anyway.
+---@param script table
+local function note_doubts(script)
+   if not (script.accesses and editions.is_strict(script.job.edition)) then return end
+   for _, one in ipairs(find(script, { captured.doubts }, {})) do
+      table.insert(script.plan.notes, ("%s:%d: %s"):format(one.path, one.line, one.text))
+   end
+end
+
 --- Add to a script's edition the refusals that need a look at its code.
 ---@param spec table
 ---@param plan table
@@ -143,6 +152,7 @@ function M.find_refusals(spec, plan)
       editions.refuse("wrong_functions", one.text,
          { line = ("%s:%d"):format(one.path, one.line), lint_code = one.code })
    end
+   note_doubts(script)
    local kept = {}
    for _, finding in ipairs(own.findings) do
       if not finding.lint_code or stands(script, spec, finding) then kept[#kept + 1] = finding end

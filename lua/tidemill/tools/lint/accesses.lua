@@ -4,6 +4,7 @@
 local bytecode = require "tidemill.analysis.bytecode"
 local effects = require "tidemill.analysis.effects"
 local flow = require "tidemill.analysis.flow"
+local library = require "tidemill.analysis.library"
 
 local M = {}
 
@@ -13,6 +14,11 @@ local M = {}
 ---@field effect tidemill.LibraryEffect if the library writes; else empty
 ---@field takes tidemill.Access[] the loads whose values it uses as a whole
 ---@field helpers tidemill.Frame[] of the script's functions that it calls
+---@field varies boolean? it draws a random number, or asks for the present time
+---@field has_entries boolean? it writes into a table that is not empty at the start
+---@field is_lookup boolean? it loads an entry of a cache, which is filled if it is missing
+---@field fills boolean? it writes into a cache, or sets something up
+---@field is_doubted boolean? it fills what may not be a cache
 
 --- Whether an instruction gives a register the index of a loop, or a count that each call begins.
 ---@param list tidemill.Instruction[]
@@ -73,17 +79,34 @@ local function mark_slot(ins, site)
       ins.write, ins.effect = effects.describe(site, target.variable), change.effect or {}
       local key = change.how == "assigns to" and "" or key_at(site, change.effect)
       ins.slot = slot_of(target) .. key
+      ins.has_entries = type(target.values[1]) == "table" and next(target.values[1]) ~= nil
    elseif ins.op:find("^[UGT]GET") then
       ins.slot = slot_of(first_captured(site.results[1]))
    end
+end
+
+---@param site tidemill.Site
+---@return any callee if it is a call that has only one
+local function callee_of(site)
+   local callees = site.ins.op:find("^CALL") and site.operands[1] or {}
+   return #callees == 1 and #callees[1].values == 1 and callees[1].values[1]
+end
+
+--- Whether a call draws a random number, or reads the clock since it is given no time.
+---@param site tidemill.Site
+---@return boolean?
+local function varies(site)
+   local ins, effect = site.ins, library.effect_of(callee_of(site))
+   if not effect.reads_clock then return effect.is_random end
+   local has_format = (flow.origin(site.frame.list, ins, ins.a) or ins).constant == "date"
+   return #ins.reads <= (has_format and 2 or 1)
 end
 
 --- Turn a call of rawget or rawset into the instruction for `t[k]`, so that the same rules hold.
 ---@param ins tidemill.Access
 ---@param site tidemill.Site
 local function undo_raw(ins, site)
-   local callees = ins.op:find("^CALLM?$") and site.operands[1] or {}
-   local f = #callees == 1 and #callees[1].values == 1 and callees[1].values[1]
+   local f = ins.op:find("^CALLM?$") and callee_of(site)
    local t, key, value = unpack(ins.reads, 2, 4)
    if f == rawget and key then
       ins.op, ins.b, ins.c, ins.reads = "TGETV", t, key, { t, key }
@@ -130,7 +153,7 @@ function M.of(frame)
       parameter.slot = slot_of(first_captured(objects))
    end
    for at, ins in ipairs(list) do
-      ins.effect, ins.helpers = {}, {}
+      ins.effect, ins.helpers, ins.varies = {}, {}, varies(frame.sites[at])
       mark_slot(ins, frame.sites[at])
       undo_raw(ins, frame.sites[at])
       for _, helper in pairs(ins.op ~= "FNEW" and frame.sites[at].called or {}) do

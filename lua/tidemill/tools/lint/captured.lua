@@ -2,9 +2,11 @@
 ---
 ---     scratch   no call reads what an earlier call has left
 ---     a cache   a lookup has missed, and the value is computed from the lookup's key alone
+---               (caches.lua has the further conditions)
 ---     a setup   the same without a key
 local accesses = require "tidemill.tools.lint.accesses"
 local bytecode = require "tidemill.analysis.bytecode"
+local caches = require "tidemill.tools.lint.caches"
 local captured = require "tidemill.compile.captured"
 local flow = require "tidemill.analysis.flow"
 local summary = require "tidemill.analysis.summary"
@@ -254,7 +256,7 @@ end
 local function gets_filled(list, write, made)
    for _, ins in ipairs(list) do
       if ins.write and ins.slot ~= write.slot and begins(ins.slot, write.slot)
-         or ins.op:find("^TSET[VSB]") and flow.origin(list, ins, ins.b) == made
+         or ins.op:find("^TSET") and flow.origin(list, ins, ins.reads[1]) == made
          or ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant == "insert"
          and flow.origin(list, ins, ins.a + 2) == made then
          return true
@@ -263,7 +265,8 @@ local function gets_filled(list, write, made)
    return false
 end
 
---- Whether a write stores a result, and not just a mark such as `true` or the key itself.
+--- Whether a write stores a result, and not just a mark such as `true` or the key itself. In a
+--- table that begins with entries, a number or a text is the default for the other keys.
 ---@param list table[]
 ---@param write table
 ---@param branch table<integer, true>
@@ -275,7 +278,10 @@ local function stores_result(list, write, branch)
    end
    local value = made[1]
    if #made ~= 1 then return #made > 1 end
-   if value.op:find("^K") or input_of(list, value) then return false end
+   if value.op:find("^K") then
+      return value.op ~= "KPRI" and write.has_entries and has_key(write.slot)
+   end
+   if input_of(list, value) then return false end
    if not has_key(write.slot) then return true end
    if not makes_table(value) then return not (value.op == "CALL" and value.c == 1) end
    return gets_filled(list, write, value)
@@ -346,13 +352,47 @@ local function is_pure(list, test, branch, last)
    return true
 end
 
+---@param list table[]
+---@param writes table[]
+---@return table[]
+local function all_values_of(list, writes)
+   local values = {}
+   for _, write in ipairs(writes) do
+      for _, value in ipairs(values_of(list, write)) do values[#values + 1] = value end
+   end
+   return values
+end
+
+--- Mark the writes of a lookup as fills, unless they surely keep state. The caller of a helper may
+--- drop what tells a miss, and a function that prints may only log it.
+---@param lists tidemill.Accesses
+---@param frame tidemill.Frame
+---@param lookup tidemill.Lookup
+---@param branch table<integer, true>
+local function judge_lookup(lists, frame, lookup, branch)
+   local list, load, tests = lookup.list, lookup.test.takes[1], {}
+   local function is_inside(ins) return branch[ins.at] end
+   for at in pairs(branch) do tests[#tests + 1] = bytecode.is_test(list[at]) and list[at] or nil end
+   local may_differ, differs = caches.differs(lookup)
+   local may_vary, varies = caches.varies(lists, list, lookup.values, is_inside)
+   if varies and has_key(load.slot) then return end
+   if differs and not frame.caller and not summary.of(frame.callee.code):effects().prints then
+      return
+   end
+   load.is_lookup = true
+   for _, write in ipairs(lookup.writes) do
+      write.fills = true
+      write.is_doubted = may_differ or may_vary or caches.varies(lists, list, tests, is_inside)
+   end
+end
+
 --- Mark the writes with which one branch of a test fills a cache, or sets something up.
 ---@param lists tidemill.Accesses
----@param list table[]
+---@param frame tidemill.Frame
 ---@param test table
 ---@param first integer the instruction with which the branch begins
-local function mark_fills(lists, list, test, first)
-   local load, branch, last = test.takes[1], {}, nil
+local function mark_fills(lists, frame, test, first)
+   local list, load, branch, last = lists[frame], test.takes[1], {}, nil
    local others = reached(list, 1, function(ins, to) return ins ~= test or to ~= first end)
    for at in ipairs(list) do branch[at] = not others[at] or nil end
    local writes = writes_of(lists, list, load, branch, first)
@@ -363,7 +403,9 @@ local function mark_fills(lists, list, test, first)
    end
    last = last or runs_once(list, load, branch) and #list
    if not (last and is_pure(list, test, branch, last)) then return end
-   for _, write in ipairs(writes) do write.fills = true end
+   local lookup = { list = list, test = test, first = first, writes = writes,
+      values = all_values_of(list, writes) }
+   judge_lookup(lists, frame, lookup, branch)
 end
 
 -- Where a test goes on if it has not found a value: 1 is its jump, and 2 the code after that.
@@ -419,6 +461,7 @@ local function sets_up(lists, frame, write)
    for register = frame.caller.ins.op:find("^TGET") and 2 or 0, info.nparams - 1 do
       if input_of(list, flow.parameter(list, register)) then return false end
    end
+   write.is_doubted = caches.varies(lists, list, values_of(list, write))
    return not builds_on_old(lists, list, write, 1)
       and stores_result(list, write, flow.reached(list, 1))
 end
@@ -492,7 +535,7 @@ end
 local function add_states(found, lists, frame)
    local list, seen = lists[frame], {}
    for _, test in ipairs(list) do
-      for _, first in ipairs(misses_of(test)) do mark_fills(lists, list, test, first) end
+      for _, first in ipairs(misses_of(test)) do mark_fills(lists, frame, test, first) end
    end
    for _, ins in ipairs(list) do
       if ins.write and not seen[ins.write.name] and not is_harmless(lists, frame, ins) then
@@ -546,8 +589,65 @@ function M.changes(script, report)
    end)
 end
 
+--- Whether a frame is called by another, directly or not.
+---@param frame tidemill.Frame
+---@param outer tidemill.Frame
+---@return boolean
+local function is_within(frame, outer)
+   local caller = frame.caller and frame.caller.frame
+   return caller ~= nil and (caller == outer or is_within(caller, outer))
+end
+
+--- Whether a cache is read as a whole, or at a key that may not have been looked up. Keys are not
+--- followed through calls, so the callers and helpers of a frame that fills it are trusted.
+---@param lists tidemill.Accesses
+---@param fills table<tidemill.Frame, table> the writes of one slot
+---@return boolean
+local function is_read_elsewhere(lists, fills)
+   local write = fills[next(fills)]
+   for frame, list in pairs(lists) do
+      local is_trusted = false
+      for other in pairs(fills) do
+         is_trusted = is_trusted or is_within(frame, other) or is_within(other, frame)
+      end
+      for _, ins in ipairs(list) do
+         if not ins.write and sees(ins, write)
+            and not (ins.slot == write.slot and (is_trusted or caches.is_looked_up(list, ins))) then
+            return true
+         end
+      end
+   end
+   return false
+end
+
+--- T103, where a cache may be state.
+---@param script table of tools/lint.lua, after M.states
+---@param report function
+function M.doubts(script, report)
+   local lists, by_slot = script.accesses, {}
+   local function doubt(write)
+      report("T103", write, ("the captured variable %q looks like a cache, but rows may depend on "
+         .. "when it was filled: each worker has its own copy, and a crash loses it; keep state "
+         .. "with map_with_state (if it is meant, add -- lint: ignore T103)"):format(write.name))
+   end
+   for frame, list in pairs(lists) do
+      local looked_up = {}
+      for _, ins in ipairs(list) do
+         if ins.is_doubted then doubt(ins.write) end
+         if ins.is_lookup then looked_up[ins.slot] = has_key(ins.slot) end
+         if ins.fills and looked_up[ins.slot] then
+            by_slot[ins.slot] = by_slot[ins.slot] or {}
+            by_slot[ins.slot][frame] = ins
+         end
+      end
+   end
+   for _, fills in pairs(by_slot) do
+      for _, ins in pairs(is_read_elsewhere(lists, fills) and fills or {}) do doubt(ins.write) end
+   end
+end
+
 --- T103, where it is state.
----@param script table of tools/lint.lua
+---@param script table of tools/lint.lua; it gets the field `accesses`
 ---@param report function
 function M.states(script, report)
    local functions = {}
@@ -557,7 +657,9 @@ function M.states(script, report)
          functions[#functions + 1] = f
       end
    end
-   for _, ins in ipairs((M.find(functions))) do
+   local writes, lists = M.find(functions)
+   script.accesses = lists
+   for _, ins in ipairs(writes) do
       report("T103", ins.write, captured.text_of(ins.write))
    end
 end

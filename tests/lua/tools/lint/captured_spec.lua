@@ -43,7 +43,7 @@ it("caches, setup on first use, and scratch variables pass", function()
    for _, body in ipairs {
       "if not t[e.k] then t[e.k] = f(e.k) end", "t[e.k] = t[e.k] or f(e.k)",
       "local v = t[e.k] if v == nil then v = f(e.k) t[e.k] = v end",
-      "local v = t[e.k] if v then return v end v = f(e.k) t[e.k] = v",
+      "local v = t[e.k] if v then return v end v = f(e.k) t[e.k] = v do return v end",
       "local v = t[e.k] or f(e.k) t[e.k] = v", "if t[e.k] == nil then t[e.k] = f(e.k) == 1 end",
       "if not rawget(t, e.k) then rawset(t, e.k, f(e.k)) end",
       "local v = rawget(t, e.k) if v == nil then v = f(e.k) rawset(t, e.k, v) end",
