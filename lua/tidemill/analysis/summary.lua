@@ -12,6 +12,7 @@ local set_of = require("tidemill.values.collections").set_of
 local M = {}
 
 local VALUES_MAX = 10000 -- functions and tables that Summary:tame looks at
+local ROW_MAX = 100 -- members of a row, with those of the tables in it
 
 local ASSIGNS = set_of "USETV USETN USETS USETP GSET"
 local IMPURE = set_of "GGET FNEW LOOP" -- a loop may never end
@@ -122,21 +123,37 @@ local function reached_by(value)
    return list
 end
 
+--- Count down the members of a *row*: a small table that leads to no function or metatable.
+---@param value any
+---@param room integer
+---@return integer room what is left of it; negative if the value is neither a row nor a scalar
+local function room_after(value, room)
+   if type(value) ~= "table" then return type(value) == "function" and -1 or room end
+   if debug.getmetatable(value) then return -1 end
+   for key, member in next, value do
+      if room <= 0 or UNFOLLOWED[key] or not SCALARS[type(key)] then return -1 end
+      room = room_after(member, room - 1)
+   end
+   return room
+end
+
 --- The tables and functions that a function can reach.
 ---@param f function
+---@param skips_rows boolean? leave out the rows, and take any number of the others
 ---@return table<any, true>
 ---@return boolean is_complete otherwise they are too many
-local function reach(f)
+local function reach(f, skips_rows)
    local waiting = { f } ---@type any[]
    local seen = { [f] = true }
    local function add(value)
       local kind = type(value)
-      if (kind == "function" or kind == "table") and not seen[value] then
+      if (kind == "function" or kind == "table") and not seen[value]
+         and not (skips_rows and room_after(value, ROW_MAX) >= 0) then
          seen[value], waiting[#waiting + 1] = true, value
       end
    end
    for i, value in ipairs(waiting) do
-      if i > VALUES_MAX then return seen, false end
+      if i > VALUES_MAX and not skips_rows then return seen, false end
       add(debug.getmetatable(value))
       for key, member in next, reached_by(value) do
          add(key)
@@ -166,6 +183,23 @@ local function names_print(f)
    return found
 end
 
+---@param reached table<any, true>
+---@return boolean
+local function has_writer(reached)
+   for value in pairs(reached) do
+      if has_metamethod(value) or library.is_of_script(value) and changes_variable(value) then
+         return true
+      end
+   end
+   return false
+end
+
+--- Whether it is tame, or would be if its tables were fewer.
+---@return boolean
+function Summary:only_reads()
+   return self.f ~= nil and not (self:effects().may_be_outer or has_writer((reach(self.f, true))))
+end
+
 --- A function is *tame* if it surely changes no variable. Then its arguments and results do not
 --- change between its calls. No function that it can reach may change one directly either, since
 --- the analysis relies on the present values of variables.
@@ -173,16 +207,36 @@ end
 ---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
 function Summary:tame()
    local prints, reached = false, self:reach()
-   if not self.reaches_all then return nil end
+   if not self.reaches_all or has_writer(reached) or self:effects().may_be_outer then return nil end
    for value in pairs(reached) do
-      if has_metamethod(value) then return nil end
-      if library.is_of_script(value) then
-         if changes_variable(value) then return nil end
-         prints = prints or names_print(value)
+      prints = prints or library.is_of_script(value) and names_print(value)
+   end
+   return reached, not (prints or self:effects().prints)
+end
+
+---@param sets tidemill.Tuple
+---@return boolean
+local function has_captured_table(sets)
+   for _, objects in ipairs(sets) do
+      for _, object in ipairs(objects) do
+         if object.variable and type(object.values[1]) == "table" then return true end
       end
    end
-   if self:effects().may_be_outer then return nil end
-   return reached, not (prints or self:effects().prints)
+   return false
+end
+
+--- Whether it may return a table of a variable, store one, or give one to an unknown function.
+--- Of a large table, only a sample of the members counts.
+---@return boolean
+function Summary:hands_on()
+   for _, frame in ipairs(self:effects().frames) do
+      if not frame.caller and has_captured_table(frame.results) then return true end
+      for _, site in ipairs(frame.sites) do
+         local given = site.change and { site.change.values } or site.may_change and site.operands
+         if given and has_captured_table(given) then return true end
+      end
+   end
+   return false
 end
 
 --- Whether it has one parameter, and uses nothing else but constants, and captured numbers, strings

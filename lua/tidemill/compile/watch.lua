@@ -19,6 +19,9 @@ local PLACE_COST = 8 -- members, which take as long as reading a place
 local PLACES_MAX = 10000 -- only the nearest are watched
 local COPIES_MAX = 1e5 -- members; the further ones are only counted
 
+local TOO_LARGE = "%s captures tables that the job may change, and they are too large to watch in "
+   .. "full, so a change may get no warning; keep state with map_with_state"
+
 local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 
 --- A table, a variable or a coroutine, with what it held at the start.
@@ -35,6 +38,9 @@ local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 ---@field seen table<any, true> the values, and the ids of variables, that need no further place
 ---@field reported table<any, true> the tables, and the ids of variables, that are known to change
 ---@field copies number of members, in all places
+---@field summary_of fun(f: any): tidemill.Summary
+---@field suspects table<string, true> the labels and warnings of the places that a write may hit
+---@field cut table<string, true> the labels of those that a limit has cut off
 local Watch = {}
 Watch.__index = Watch
 
@@ -58,17 +64,25 @@ local function progress_of(value)
    return list
 end
 
+--- Note that a limit keeps a place from being watched in full.
+---@param label string
+---@param text string|false
+function Watch:note_cut(label, text)
+   if text and (self.suspects[label] or self.suspects[text]) then self.cut[label] = true end
+end
+
 ---@param read fun(): table
 ---@param label string
 ---@param text string|false
 function Watch:add_place(read, label, text)
-   if #self.places == PLACES_MAX then return end
+   if #self.places == PLACES_MAX then return self:note_cut(label, text) end
    local held, copy, count = read(), {}, 0
    for key, value in next, held do
       count = count + 1
       -- A large table leaves room for the others.
       if count <= (COPIES_MAX - self.copies) / 2 then copy[key] = value end
    end
+   if count > (COPIES_MAX - self.copies) / 2 then self:note_cut(label, text) end
    self.copies = self.copies + math.min(count, (COPIES_MAX - self.copies) / 2)
    table.insert(self.places, { read = read, label = label, text = text, copy = copy, count = count,
       metatable = debug.getmetatable(held) })
@@ -140,6 +154,21 @@ function Watch:add_value(value, label, text)
    end
 end
 
+--- Add the functions of a node that may give a captured table to an operator. Tables that are too
+--- many to watch in full are left out, if a function only takes scalars from them.
+---@param node table
+---@param operator table that changes an argument
+function Watch:add_givers(node, operator)
+   local label = node == operator.node and operator.label or graph.label(node)
+   for _, f in ipairs(captured.functions_of(node)) do
+      local known = self.summary_of(f)
+      if node ~= operator.node and known:hands_on() then self.suspects[label] = true end
+      if known:hands_on() or known:tame() or not known:only_reads() then
+         self:add_value(f, label, false)
+      end
+   end
+end
+
 --- Add what an operator's function may change unnoticed. One that changes an argument may get a
 --- captured table from any function before it.
 ---@param operator table
@@ -147,14 +176,16 @@ end
 function Watch:add_doubts(operator, known)
    local effects = known:effects()
    for t, change in pairs(effects.doubted) do
-      self:add_value(t, operator.label,
-         not self.reported[change.id] and captured.warning_of(change, operator, known.f))
+      local text = captured.warning_of(change, operator, known.f)
+      self.suspects[text] = true
+      self:add_value(t, operator.label, not self.reported[change.id] and text)
    end
-   if not known:tame() then self:add_value(known.f, operator.label, false) end
+   if effects.may_be_outer and not (effects.outer[1] or next(effects.doubted)) then
+      self.suspects[operator.label] = true -- it may write anywhere
+   end
+   if not known:only_reads() then self:add_value(known.f, operator.label, false) end
    for _, node in ipairs(next(effects.changes) and inputs.up_to(operator.node) or {}) do
-      for _, f in ipairs(captured.functions_of(node)) do
-         self:add_value(f, node == operator.node and operator.label or graph.label(node), false)
-      end
+      self:add_givers(node, operator)
    end
 end
 
@@ -173,8 +204,10 @@ end
 ---@param plan table
 ---@param summary_of fun(f: any): tidemill.Summary
 ---@return tidemill.Watched[] places with those that lead to others, and have no warning
+---@return table<string, true> cut as in tidemill.Watch
 local function find_places(plan, summary_of)
-   local self = setmetatable({ places = {}, seen = {}, reported = {}, copies = 0 }, Watch)
+   local self = setmetatable({ places = {}, seen = {}, reported = {}, copies = 0,
+      summary_of = summary_of, suspects = {}, cut = {} }, Watch)
    local uses = {}
    for _, operator in ipairs(plan.operators) do
       for _, f in ipairs(captured.functions_of(operator.node)) do
@@ -190,7 +223,7 @@ local function find_places(plan, summary_of)
          self:add_value(value, place.label, place.text)
       end
    end
-   return self.places
+   return self.places, self.cut
 end
 
 ---@param place tidemill.Watched
@@ -211,10 +244,15 @@ end
 ---@return (fun(is_last: boolean?))? check nil if there is nothing to watch
 function M.make(plan, summary_of)
    local watched, size, credit = {}, 0, 0
-   for _, place in ipairs(find_places(plan, summary_of or summary.of)) do
+   local places, cut = find_places(plan, summary_of or summary.of)
+   for _, place in ipairs(places) do
       if place.text then watched[place], size = true, size + place.count + PLACE_COST end
    end
-   return next(watched) and function(is_last)
+   return (next(watched) or next(cut)) and function(is_last)
+      for label in pairs(cut) do
+         doubts.say(TOO_LARGE:format(label), TOO_LARGE:format(label))
+         cut[label] = nil
+      end
       credit = credit + MEMBERS_PER_BATCH
       if credit < size and not is_last then return end
       credit = 0

@@ -7,8 +7,8 @@ local watch = require "tidemill.compile.watch"
 local WRITES = "return function(own, k, v) local s = own or { t = T } s.t[k] = v end"
 
 --- Returns the warnings after the calls, each of which is a list of arguments.
-local function warnings(members, calls)
-   local f = half.as_script(("local T = %s %s"):format(members, WRITES))
+local function warnings(members, calls, code)
+   local f = half.as_script(("local T = %s %s"):format(members, code or WRITES))
    local say, said = doubts.say, {}
    local check = watch.make({ operators = { { label = "map", node = { fn = f } } } })
    function doubts.say(_, text) said[#said + 1] = text end
@@ -35,8 +35,26 @@ end)
 it("a large table is compared only now and then, and at the end", function()
    local large, calls = "{} for i = 1, 409600 do T[i] = i end", { { nil, 1, 1 } }
    for i = 2, 50 do calls[i] = { nil, 1, 0 } end
-   assert.same({}, warnings(large, calls))
-   assert.equal(1, #warnings(large, { { nil, 0, 0, is_last = true } }))
+   assert.matches("^map captures [^\n]* too large to watch[^\n]*$",
+      table.concat(warnings(large, calls), "\n"))
+   assert.equal(2, #warnings(large, { { nil, 0, 0, is_last = true } }))
    for i = 51, 110 do calls[i] = { nil, 1, 0 } end
-   assert.equal(1, #warnings(large, calls))
+   assert.equal(2, #warnings(large, calls))
+end)
+
+local ROWS = "{} for i = 1, 20000 do T[i] = { a = i, tags = { i } } end"
+
+it("a function that only reads is not watched, however many rows it has", function()
+   for _, body in ipairs { "return T[e.k].a", "e.a = T[e.k].a return e" } do
+      local f = half.as_script(("local T = %s return function(e) %s end"):format(ROWS, body))
+      local node = { fn = setfenv(f, {}) }
+      assert.is_nil(watch.make({ operators = { { label = "map", node = node } } }))
+   end
+end)
+
+it("a limit is told of once, and only for a table that may be written", function()
+   local call = { { t = {} }, 1, 1 }
+   assert.equal(1, #warnings(ROWS, { call, call }))
+   assert.same({}, warnings(ROWS, { call },
+      "local c = {} return function(_, k) c[k] = c[k] or T[k].a end"))
 end)
