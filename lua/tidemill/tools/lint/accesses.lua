@@ -12,6 +12,7 @@ local M = {}
 ---@field slot string? that it loads or writes
 ---@field write tidemill.OuterChange? if it writes
 ---@field effect tidemill.LibraryEffect if the library writes; else empty
+---@field is_preset boolean? it loads a named member that is there from the start
 ---@field takes tidemill.Access[] the loads whose values it uses as a whole
 ---@field helpers tidemill.Frame[] of the script's functions that it calls
 ---@field varies boolean? it draws a random number, or asks for the present time
@@ -81,7 +82,10 @@ local function mark_slot(ins, site)
       ins.slot = slot_of(target) .. key
       ins.has_entries = type(target.values[1]) == "table" and next(target.values[1]) ~= nil
    elseif ins.op:find("^[UGT]GET") then
-      ins.slot = slot_of(first_captured(site.results[1]))
+      local loaded = first_captured(site.results[1])
+      local from = loaded and ins.op == "TGETS" and loaded.parent and loaded.parent.values[1]
+      ins.slot = slot_of(loaded)
+      ins.is_preset = type(from) == "table" and rawget(from, ins.constant) ~= nil
    end
 end
 

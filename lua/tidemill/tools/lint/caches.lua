@@ -215,15 +215,19 @@ function M.differs(lookup)
    local of_hit, hit_tests = ingredients_of(lookup, hit, miss)
    local is_open, has_constant, found = miss_tests or hit_tests, false, {}
    add_differences(found, lookup.list, lookup.first, of_miss, of_hit)
-   for ins in pairs(sources_of(lookup.list, lookup.values)) do
-      found[ins], found[name_of(ins)] = nil, nil -- a miss may compute the entry again
+   local of_entry, repeats_part = sources_of(lookup.list, lookup.values), false
+   for ins in pairs(of_entry) do -- a miss may compute the entry again, or only a part of it
+      local same = found[name_of(ins)]
+      repeats_part = repeats_part or same and not (of_entry[same] or is_entry(lookup, ins))
+      found[ins], found[name_of(ins)] = nil, nil
    end
    add_differences(found, lookup.list, first_of_hit, of_hit, of_miss)
    for name, ins in pairs(found) do
       is_open = is_open or ins.op:find("GET") ~= nil
       has_constant = has_constant or tostring(name):find("^K") ~= nil
    end
-   return next(found) ~= nil or uses_missed(lookup, miss), has_constant and not is_open
+   return next(found) ~= nil or repeats_part or uses_missed(lookup, miss),
+      has_constant and not is_open
 end
 
 --- Whether some instructions rest on chance or on the clock.

@@ -589,30 +589,19 @@ function M.changes(script, report)
    end)
 end
 
---- Whether a frame is called by another, directly or not.
----@param frame tidemill.Frame
----@param outer tidemill.Frame
----@return boolean
-local function is_within(frame, outer)
-   local caller = frame.caller and frame.caller.frame
-   return caller ~= nil and (caller == outer or is_within(caller, outer))
-end
-
---- Whether a cache is read as a whole, or at a key that may not have been looked up. Keys are not
---- followed through calls, so the callers and helpers of a frame that fills it are trusted.
+--- Whether a cache is read as a whole, by a literal name, or at a key that may not have been looked
+--- up. Keys are not followed through calls, so each function needs its own lookup.
 ---@param lists tidemill.Accesses
----@param fills table<tidemill.Frame, table> the writes of one slot
+---@param write table that fills it
 ---@return boolean
-local function is_read_elsewhere(lists, fills)
-   local write = fills[next(fills)]
-   for frame, list in pairs(lists) do
-      local is_trusted = false
-      for other in pairs(fills) do
-         is_trusted = is_trusted or is_within(frame, other) or is_within(other, frame)
-      end
+local function is_read_elsewhere(lists, write)
+   local cache = write.slot:match("^(.*/)%*/$")
+   for _, list in pairs(lists) do
       for _, ins in ipairs(list) do
-         if not ins.write and sees(ins, write)
-            and not (ins.slot == write.slot and (is_trusted or caches.is_looked_up(list, ins))) then
+         local is_entry = ins.slot == write.slot
+            or cache and ins.slot and not ins.is_preset and ins.slot:match("^(.*/).-/$") == cache
+         if not ins.write and (is_entry or sees(ins, write))
+            and not (is_entry and caches.is_looked_up(list, ins)) then
             return true
          end
       end
@@ -624,25 +613,21 @@ end
 ---@param script table of tools/lint.lua, after M.states
 ---@param report function
 function M.doubts(script, report)
-   local lists, by_slot = script.accesses, {}
+   local lists = script.accesses
    local function doubt(write)
       report("T103", write, ("the captured variable %q looks like a cache, but rows may depend on "
          .. "when it was filled: each worker has its own copy, and a crash loses it; keep state "
          .. "with map_with_state (if it is meant, add -- lint: ignore T103)"):format(write.name))
    end
-   for frame, list in pairs(lists) do
+   for _, list in pairs(lists) do
       local looked_up = {}
       for _, ins in ipairs(list) do
          if ins.is_doubted then doubt(ins.write) end
          if ins.is_lookup then looked_up[ins.slot] = has_key(ins.slot) end
-         if ins.fills and looked_up[ins.slot] then
-            by_slot[ins.slot] = by_slot[ins.slot] or {}
-            by_slot[ins.slot][frame] = ins
+         if ins.fills and looked_up[ins.slot] and is_read_elsewhere(lists, ins) then
+            doubt(ins.write)
          end
       end
-   end
-   for _, fills in pairs(by_slot) do
-      for _, ins in pairs(is_read_elsewhere(lists, fills) and fills or {}) do doubt(ins.write) end
    end
 end
 

@@ -24,6 +24,10 @@ end
 
 for _, body in ipairs {
    "t[k] = t[k] or f(k) return t[e.other]", "t[k] = t[k] or f(k) return (next(t))",
+   "t[k] = t[k] or f(k) return t.admin",
+   "local function g(s) t[s] = t[s] or f(s) end g(k) return t[e.other]",
+   "local function g(s) return t[s] end t[k] = t[k] or f(k) return g(e.other)",
+   "if not t[k] then t[k] = 'new' .. k return 'new' end return t[k]",
    "local new = not t[k] t[k] = t[k] or f(k) return new",
    "local old = t[k] if not old then t[k] = f(k) end return old",
    "if e.bad then t[k] = t[k] or f(k) end return t[k]", "t[k] = t[k] or draw(k) return t[k]",
@@ -41,6 +45,7 @@ end
 
 for _, body in ipairs {
    "L[k] = L[k] or 80 return e.v > L[k]", "if not L[k] then L[k] = 80 return 80 end return L[k]",
+   "L[k] = L[k] or L.a * #k return L[k]",
    "if t[k] then return t[k] end local v = f(k) t[e.k] = v return v",
    "if not t[k] then t[k] = f(k) return { v = t[k], n = 1 } end return { v = t[k], n = 1 }",
    "local v = t[k] if v ~= nil then return v or nil end v = f(k) t[k] = v or false return v",
