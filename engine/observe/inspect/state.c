@@ -63,7 +63,11 @@ static int add_state(struct list *l, const struct key_state *k, struct error *e)
     OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
     (void)!json_add_key(&text, k->key.data, k->key.size);
     bool has_shard = l->look.reader.skipped_shards != 0;
-    pack_map(&l->states, 1u + (shown->value.size > 0) + has_more + has_shard);
+    bool is_raw = l->look.subject.is_raw && l->look.subject.form->has_raw;
+    pack_map(&l->states, 1u + (shown->value.size > 0) + has_more + has_shard + is_raw);
+    if (is_raw) {
+        pack_flag(&l->states, "is_raw", true);
+    }
     if (has_shard) {
         pack_number(&l->states, "shard", shard_of_group(k->group));
     }
@@ -143,6 +147,7 @@ static int answer(struct store *store, const struct identity_set *members, uint3
     struct list l = {.states.max = into->max, .has_held = pack_has(request, "held")};
     int rc = state_look_open(&l.look, store, members, pack_find_text(request, "operator", ""), e);
     l.look.subject.is_raw = !pack_has(request, "readable");
+    l.look.shown.value.max = into->max;
     l.look.reader.skipped_shards = SHARDS_ALL & ~shards;
     rc = rc == 0 ? add_states(&l, request, e) : rc;
     if (rc == 0) {

@@ -18,7 +18,8 @@
  *     `held`, it also has keys that have only held records. With `operators`, the answer is a list
  *     of {operator, is_default} instead. With `readable`, values are for a person
  * @param into  gets a list of {key = JSON text, value = the state, more = what else the key has,
- *     such as timers}; either `value` or `more` may be missing
+ *     such as timers}; either `value` or `more` may be missing. `is_raw` marks a value that
+ *     `readable` would change
  * @return 0; MILL_EINVAL: there is no such operator; what the store says
  */
 int inspect_state(const struct job *job, uint32_t shards, struct slice request, struct buffer *into,

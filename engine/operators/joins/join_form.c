@@ -126,7 +126,7 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
     struct join_record r = {0};
     struct walk w;
     int rc = walk_open(&w, s, k, e);
-    while (rc >= 0 && (rc = walk_next(&w, &r, e)) == 1) {
+    while (rc >= 0 && !left.failed && !right.failed && (rc = walk_next(&w, &r, e)) == 1) {
         if (w.counts_only[r.side]) {
             w.skipped[r.side]++;
             continue;
@@ -147,7 +147,7 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
         }
     }
     walk_close(&w);
-    return rc;
+    return rc < 0 ? rc : 0;
 }
 
 static int detach(const struct state_subject *s, const struct key_state *k, struct key_items *into,
@@ -190,6 +190,7 @@ static int follow(struct state_change *c, const struct key_state *k, bool is_put
 static const struct state_form form_of_joins = {.areas = AREA_BIT(AREA_VALUE),
                                                 .values = &join_value_type,
                                                 .has_values = true,
+                                                .has_raw = true,
                                                 .show = show,
                                                 .detach = detach,
                                                 .follow = follow};

@@ -92,7 +92,7 @@ static int add_side(struct side_list *list, const struct key_state *k, struct sl
     if (lists[2 + list->side].size > 0) {
         OWNED_CURSOR items = {0};
         latest_items_open(&items, STATE_OF_SUBJECT(list->s, k->group), k->key, list->side, 0);
-        while (rc == 0 && (rc = state_cursor_next(&items, e)) == 1) {
+        while (rc == 0 && !list->bytes.failed && (rc = state_cursor_next(&items, e)) == 1) {
             rc = add_entry(list, items.item.value, e);
         }
     }
@@ -148,6 +148,7 @@ static int follow(struct state_change *c, const struct key_state *k, bool is_put
 
 const struct state_form latest_form = {.areas = AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_HELD),
                                        .has_values = true,
+                                       .has_raw = true,
                                        .show = show,
                                        .detach = detach,
                                        .follow = follow,

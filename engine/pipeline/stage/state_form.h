@@ -59,6 +59,7 @@ struct state_form {
     bool has_values;                 /**< each key that the script knows has AREA_VALUE */
     bool is_result; /**< a key shows as one reduced value, so `state` prefers it to windows */
     bool is_cache;
+    bool has_raw;       /**< `show` obeys state_subject.is_raw */
     bool reads_changes; /**< as in the identity. Operators of one kind may have two forms */
     /** Its state must match what ledgers say it has got, so it moves only as a whole
      *  (edit/whole_state.h), and its keys cannot be changed. */

@@ -72,7 +72,7 @@ end
 local function ask_state(options, with_held)
    local request = { operator = options.operator, limit = options.limit, key = options.key,
       held = with_held, after = options.after and key_after(options),
-      readable = not options.json or nil }
+      readable = options.is_readable }
    local answer, err, code = ask_all(options, "state", request)
    request.key = options.key and printed_key(options.key)
    if answer and answer[1] or request.key == options.key then return answer, err, code end
@@ -151,6 +151,17 @@ local function find_states(options)
    return answer, err, code
 end
 
+--- The same, for a person. A job of an earlier release does not know `readable`, so ask for that
+--- only if the first answer is in the form for programs, or too long.
+---@param options table
+local function find_readable_states(options)
+   local answer, err, code = find_states(options)
+   options.is_readable = answer and answer[1] and answer[1].is_raw
+      or err and (err:find("too large to be shown") or err:find("answer has more than")) and true
+   if not options.is_readable then return answer, err, code end
+   return find_states(options)
+end
+
 local function describe_nothing(options)
    if options.is_partial then return "the other shards have no state to show" end
    return options.key and "there is no state of " .. options.key
@@ -159,7 +170,7 @@ end
 
 local function print_states(options)
    local chosen, others = find_others(options)
-   local answer, err, code = find_states(options)
+   local answer, err, code = (options.json and find_states or find_readable_states)(options)
    if not answer then return code, err end
    if #answer > 0 then
       if chosen then engine.log("info", ("this is the state of %s; %s"):format(chosen, others)) end

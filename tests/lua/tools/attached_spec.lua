@@ -33,8 +33,7 @@ describe("the functions of a running job", function()
 
    it("list states from a key on", function()
       call("scan", { {} }, "total", "5", 3)
-      assert.same({ operator = "total", after = "5", limit = 3, readable = true },
-         engine.asked.fields)
+      assert.same({ operator = "total", after = "5", limit = 3 }, engine.asked.fields)
    end)
 
    it("pause and go on", function()

@@ -9,7 +9,7 @@ describe("state", function()
       engine.answers = { ask = { { { key = '"ann"', value = { count = 2 } } } } }
       local _, out = half.capture(states.state, { data = "d", operator = "total", limit = 10 })
       assert.equal('"ann"  {"count":2}\n', out)
-      assert.same({ operator = "total", limit = 10, readable = true }, engine.asked.fields)
+      assert.same({ operator = "total", limit = 10 }, engine.asked.fields)
    end)
 
    it("looks for text first, then for what it is as JSON", function()
