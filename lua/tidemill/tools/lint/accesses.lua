@@ -72,6 +72,14 @@ local function slot_of(object)
 end
 
 ---@param ins tidemill.Access
+---@param loaded table? the captured object that it gives
+---@return boolean
+local function is_preset(ins, loaded)
+   local from = loaded and ins.op == "TGETS" and loaded.parent and loaded.parent.values[1]
+   return type(from) == "table" and rawget(from, ins.constant) ~= nil
+end
+
+---@param ins tidemill.Access
 ---@param site tidemill.Site
 local function mark_slot(ins, site)
    local change = site.change
@@ -83,9 +91,7 @@ local function mark_slot(ins, site)
       ins.has_entries = type(target.values[1]) == "table" and next(target.values[1]) ~= nil
    elseif ins.op:find("^[UGT]GET") then
       local loaded = first_captured(site.results[1])
-      local from = loaded and ins.op == "TGETS" and loaded.parent and loaded.parent.values[1]
-      ins.slot = slot_of(loaded)
-      ins.is_preset = type(from) == "table" and rawget(from, ins.constant) ~= nil
+      ins.slot, ins.is_preset = slot_of(loaded), is_preset(ins, loaded)
    end
 end
 

@@ -202,6 +202,20 @@ local function add_differences(found, list, first, own, other)
    end
 end
 
+--- Remove the ingredients of the entry, since a miss may compute it again.
+---@param found table<string|table, tidemill.Access>
+---@param lookup tidemill.Lookup
+---@return boolean repeats_part the miss may compute only a part of it
+local function drop_entry(found, lookup)
+   local of_entry, repeats_part = sources_of(lookup.list, lookup.values), false
+   for ins in pairs(of_entry) do
+      local same = found[name_of(ins)]
+      repeats_part = repeats_part or same and not (of_entry[same] or is_entry(lookup, ins))
+      found[ins], found[name_of(ins)] = nil, nil
+   end
+   return repeats_part
+end
+
 --- Whether a miss may do something else than a hit. It surely does if one of them has a constant
 --- of its own, and no further test or call can make up for that.
 ---@param lookup tidemill.Lookup
@@ -215,12 +229,7 @@ function M.differs(lookup)
    local of_hit, hit_tests = ingredients_of(lookup, hit, miss)
    local is_open, has_constant, found = miss_tests or hit_tests, false, {}
    add_differences(found, lookup.list, lookup.first, of_miss, of_hit)
-   local of_entry, repeats_part = sources_of(lookup.list, lookup.values), false
-   for ins in pairs(of_entry) do -- a miss may compute the entry again, or only a part of it
-      local same = found[name_of(ins)]
-      repeats_part = repeats_part or same and not (of_entry[same] or is_entry(lookup, ins))
-      found[ins], found[name_of(ins)] = nil, nil
-   end
+   local repeats_part = drop_entry(found, lookup)
    add_differences(found, lookup.list, first_of_hit, of_hit, of_miss)
    for name, ins in pairs(found) do
       is_open = is_open or ins.op:find("GET") ~= nil
