@@ -89,8 +89,8 @@ static void add_raw(const struct join_record *r, struct buffer *into)
     mill_pack_number(into, r->time_ms);
     if (text.data != NULL) {
         mill_pack_string(into, text.data, text.size);
-    } else if (buffer_append(into, r->value.data, r->value.size) != 0) {
-        into->failed = true;
+    } else {
+        (void)!buffer_append(into, r->value.data, r->value.size);
     }
     mill_pack_boolean(into, r->is_matched);
     mill_pack_boolean(into, text.data != NULL);
