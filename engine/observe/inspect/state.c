@@ -147,7 +147,8 @@ static int answer(struct store *store, const struct identity_set *members, uint3
     struct list l = {.states.max = into->max, .has_held = pack_has(request, "held")};
     int rc = state_look_open(&l.look, store, members, pack_find_text(request, "operator", ""), e);
     l.look.subject.is_raw = !pack_has(request, "readable");
-    if (rc == 0 && l.look.subject.form->has_raw) { /* such a key may exceed the memory */
+    const struct state_form *form = l.look.subject.form;
+    if (form != NULL && form->has_raw) { /* such a key may exceed the memory */
         l.look.shown.value.max = into->max;
     }
     l.look.reader.skipped_shards = SHARDS_ALL & ~shards;
