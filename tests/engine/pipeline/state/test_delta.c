@@ -356,7 +356,14 @@ static void parts_need_no_fragments_and_stay_only_if_committed(void **state)
     assert_int_equal(begin_with_parts(x, 2), 0);
     assert_int_equal(delta_begin(&x->delta, 2, NULL), 0);
     assert_int_equal(count(x, STORE_PARTS), KEYS);
+}
 
+static void a_write_ahead_that_fails_is_reported_and_undone(void **state)
+{
+    struct fixture *x = *state;
+    bool written = false;
+    assert_int_equal(begin_with_parts(x, 1), 0);
+    assert_int_equal(commit(x, 1, &x->record, &written), 0);
     store_memory_fail(x->store, 3, MILL_ENOSPC);
     assert_int_equal(begin_with_parts(x, 2), MILL_ENOSPC);
     recover(x);
@@ -450,6 +457,7 @@ TEST_SUITE()
         SMALL(fragments_that_are_applied_twice_are_no_harm),
         SMALL(parts_need_no_fragments_and_stay_only_if_committed),
         LARGE(parts_need_no_fragments_and_stay_only_if_committed),
+        SMALL(a_write_ahead_that_fails_is_reported_and_undone),
         SMALL(parts_for_a_changelog_wait_for_the_commit),
         SMALL(a_fragment_that_is_missing_is_damage),
         SMALL(a_fragment_that_is_another_is_damage),
