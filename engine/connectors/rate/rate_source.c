@@ -40,8 +40,6 @@ struct rate {
     int64_t offset_ms; /* from the steady scale to the machine's clock; not stored */
 };
 
-extern const struct source_ops source_rate;
-
 struct rate_source {
     struct source base;
     struct rate rate;
@@ -294,11 +292,6 @@ static void each_partition(const struct source *base, source_partition_fn fn, vo
     fn(context, 0, s->at >= s->rows ? PARTITION_ENDED : PARTITION_IS_OPEN);
 }
 
-static void close_source(struct source *base)
-{
-    memory_free(of(base));
-}
-
 /* @return as position_load */
 static int load_rate(struct store *store, uint16_t store_id, struct rate *rate, uint64_t *position,
                      struct error *e)
@@ -334,7 +327,7 @@ static int load_position(struct rate_source *s, struct store *store, struct erro
     return 0;
 }
 
-static int open_source(const struct source_options *o, struct source **result, struct error *e)
+static int open_source(struct source *base, const struct source_options *o, struct error *e)
 {
     uint64_t rows = settings_count(&o->graph->settings, "rows");
     bool is_virtual = o->mode.clock == MODE_CLOCK_VIRTUAL;
@@ -346,8 +339,7 @@ static int open_source(const struct source_options *o, struct source **result, s
                          "%s never ends, so --once would run forever: set a limit with rows = N",
                          o->label);
     }
-    struct rate_source *s = memory_zero(1, sizeof *s);
-    s->base = (struct source){.ops = &source_rate, .index = o->index, .store_id = o->store_id};
+    struct rate_source *s = of(base);
     s->rate.rows_per_second = settings_count(&o->graph->settings, "rows_per_second");
     check(s->rate.rows_per_second > 0);
     s->rows = rows > 0 ? rows : UINT64_MAX;
@@ -355,13 +347,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->takes_all = o->mode.is_bounded && !is_virtual;
     s->never_ends = is_stepped;
     s->has_begun = is_virtual;
-    int rc = load_position(s, o->store, e);
-    if (rc != 0) {
-        close_source(&s->base);
-        return rc;
-    }
-    *result = &s->base;
-    return 0;
+    return load_position(s, o->store, e);
 }
 
 static bool add_location(const struct source *base, const struct reason_location *at,
@@ -478,6 +464,7 @@ static const struct source_report_ops report_ops = {
 
 const struct source_ops source_rate = {
     .name = "rate",
+    .size = sizeof(struct rate_source),
     .open = open_source,
     .plan = plan,
     .next_block = next_block,
@@ -487,7 +474,6 @@ const struct source_ops source_rate = {
     .abandon = abandon,
     .is_drained = is_drained,
     .each_partition = each_partition,
-    .close = close_source,
     .epoch = &epoch_ops,
     .report = &report_ops,
     .past = &past_ops,

@@ -29,8 +29,6 @@
 /* Stands for the objects that the source may not know. watermark_found_files ignores it. */
 #define UNKNOWN_OBJECTS UINT64_MAX
 
-extern const struct source_ops source_s3;
-
 struct s3_source {
     struct source base;
     struct arena arena;
@@ -456,7 +454,6 @@ static void close_source(struct source *base)
     memory_free(s->spent.items);
     memory_free(s->copies);
     memory_free(s->label);
-    memory_free(s);
 }
 
 /* Sets the options that another script may change. Listings begin only with batches, so the batch
@@ -478,11 +475,10 @@ static void set_options(struct s3_source *s, const struct source_options *o)
     line_limit_init(&s->limit, o->graph->records_max);
 }
 
-static int open_source(const struct source_options *o, struct source **result, struct error *e)
+static int open_source(struct source *base, const struct source_options *o, struct error *e)
 {
-    struct s3_source *s = memory_zero(1, sizeof *s);
+    struct s3_source *s = of(base);
     struct file_watch *w = &s->known.watch;
-    s->base = (struct source){.ops = &source_s3, .index = o->index, .store_id = o->store_id};
     arena_init(&s->arena);
     s->settings = settings_copy(&o->graph->settings, &s->arena);
     s->copies = object_copy_make_path(o->spill);
@@ -494,13 +490,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     file_plan_init(&s->plan);
     set_options(s, o);
     int rc = file_registry_load(&w->registry, o->store_id, o->store, e);
-    rc = rc == 0 ? downloader_open(o, !w->registry.source.was_polled, &s->downloader, e) : rc;
-    if (rc != 0) {
-        close_source(&s->base);
-        return rc;
-    }
-    *result = &s->base;
-    return 0;
+    return rc == 0 ? downloader_open(o, !w->registry.source.was_polled, &s->downloader, e) : rc;
 }
 
 /* Keeps the source across a reload, so that its copies need not be fetched again. */
@@ -627,6 +617,7 @@ static const struct source_reload_ops reload_ops = {
 
 const struct source_ops source_s3 = {
     .name = "s3",
+    .size = sizeof(struct s3_source),
     .open = open_source,
     .plan = plan,
     .next_block = next_block,

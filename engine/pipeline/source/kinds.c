@@ -3,9 +3,11 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/memory.h"
 #include "pipeline/source/reader.h"
 #include "pipeline/source/recorded_source.h"
 #include "pipeline/source/source.h"
+#include "pipeline/source/source_past.h"
 #include "pipeline/source/source_reload.h"
 
 /* What peers send is read from a receiver log, whatever the kind of receiver. */
@@ -33,7 +35,16 @@ int source_open(const struct source_options *o, struct source **result, struct e
     if (o->recorded != NULL) {
         return recorded_source_open(find(o->graph), o, result, e);
     }
-    return ops_of(o)->open(o, result, e);
+    const struct source_ops *ops = ops_of(o);
+    struct source *s = memory_zero(1, ops->size);
+    *s = (struct source){.ops = ops, .index = o->index, .store_id = o->store_id};
+    int rc = ops->open(s, o, e);
+    if (rc != 0) {
+        source_close(s);
+        return rc;
+    }
+    *result = s;
+    return 0;
 }
 
 int source_probe(const struct source_options *o, const struct graph_source *running,

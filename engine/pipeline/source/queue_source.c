@@ -255,14 +255,12 @@ static void close_source(struct source *base)
     struct queue_source *q = of(base);
     arena_deinit(&q->arena);
     memory_free(q->batches);
-    memory_free(q);
 }
 
-static int open_source(const struct source_options *o, struct source **result, struct error *e)
+static int open_source(struct source *base, const struct source_options *o, struct error *e)
 {
     const char *name = graph_source_name(o->graph);
-    struct queue_source *q = memory_zero(1, sizeof *q);
-    q->base = (struct source){.ops = &source_queue, .index = o->index, .store_id = o->store_id};
+    struct queue_source *q = of(base);
     arena_init(&q->arena);
     q->name = arena_copy(&q->arena, name, strlen(name) + 1);
     q->graph = o->graph;
@@ -289,12 +287,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     int rc = o->mode.tries_held
                  ? 0
                  : position_load(o->store, META_QUEUE_POSITION, o->store_id, &q->position, 1, e);
-    if (rc < 0) {
-        close_source(&q->base);
-        return rc;
-    }
-    *result = &q->base;
-    return 0;
+    return rc < 0 ? rc : 0;
 }
 
 /* The script's list may have become shorter than what was read of it. */
@@ -430,6 +423,7 @@ static const struct source_report_ops report_ops = {
 
 const struct source_ops source_queue = {
     .name = "queue",
+    .size = sizeof(struct queue_source),
     .open = open_source,
     .plan = plan,
     .next_block = next_block,

@@ -277,7 +277,6 @@ static void close_source(struct source *base)
         memory_free(s->names[i].text);
     }
     memory_free(s->out);
-    memory_free(s);
 }
 
 static const struct source_epoch_ops epoch_ops = {.prepare = prepare};
@@ -316,7 +315,7 @@ int recorded_source_open(const struct source_ops *kind, const struct source_opti
     s->finder->graph = o->graph;
     int rc = s->kind->open == NULL ? 0 : s->kind->open(s->finder, o, e);
     if (rc != 0) {
-        close_source(&s->base);
+        source_close(&s->base);
         return rc;
     }
     *result = &s->base;

@@ -134,7 +134,9 @@ typedef void (*source_partition_fn)(void *context, uint64_t partition,
 /** A kind of source. Every source has all of these functions. */
 struct source_ops {
     const char *name; /**< in the plan */
-    int (*open)(const struct source_options *o, struct source **result, struct error *e);
+    size_t size;      /**< of its struct, whose first member is a struct source */
+    /** Sets up the kind's own fields, which are zero. After a failure, `close` is called. */
+    int (*open)(struct source *s, const struct source_options *o, struct error *e);
     /**
      * Decides how much of the input that the last poll saw belongs to this epoch.
      * @param bytes_max  the plan ends with the record in which this many bytes are reached
@@ -162,9 +164,9 @@ struct source_ops {
     /** Call a function with each partition that the source knows, and where it stands once the
      * running epoch is committed. Every block handed out is done. */
     void (*each_partition)(const struct source *s, source_partition_fn fn, void *context);
-    void (*close)(struct source *s);
 
     /* Optional operations. Each may be NULL. */
+    void (*close)(struct source *s); /**< frees what the kind's own fields hold */
     bool (*find_outage)(const struct source *s, struct outage *found); /**< of its own threads */
     /** Orders the ties of partitions that have other numbers in another store. Not 0. */
     uint32_t (*rank_partition)(const char *name);

@@ -84,12 +84,16 @@ int source_record(struct source *s, struct buffer *section)
 
 void source_close(struct source *s)
 {
-    if (s != NULL && s->notes != NULL) {
+    if (s == NULL) {
+        return;
+    }
+    if (s->notes != NULL) {
         section_deinit(&s->notes->section);
         buffer_deinit(&s->notes->details);
         memory_free(s->notes);
     }
-    if (s != NULL) {
+    if (s->ops->close != NULL) {
         s->ops->close(s);
     }
+    memory_free(s);
 }

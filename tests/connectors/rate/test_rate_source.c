@@ -8,6 +8,7 @@
 #include "pipeline/source/reading.h"
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_given.h"
+#include "pipeline/source/source_past.h"
 
 #define STORE_ID 7
 
@@ -20,7 +21,7 @@ struct fixture {
 static void reopen(struct fixture *f)
 {
     if (f->source != NULL) {
-        f->source->ops->close(f->source);
+        source_close(f->source);
     }
     assert_int_equal(source_open(&f->given.options, &f->source, NULL), 0);
 }
@@ -44,7 +45,7 @@ static int end(void **state)
 {
     struct fixture *f = *state;
     if (f->source != NULL) {
-        f->source->ops->close(f->source);
+        source_close(f->source);
     }
     store_close(f->store);
     memory_free(f);
@@ -252,7 +253,7 @@ static void a_damaged_position_is_said(void **state)
     store_batch_put(batch, STORE_META, (struct slice){"n\0\7", 3}, (struct slice){"short", 5});
     assert_int_equal(store_write(f->store, batch, true, NULL), 0);
     store_batch_destroy(batch);
-    f->source->ops->close(f->source);
+    source_close(f->source);
     f->source = NULL;
     struct error e;
     assert_int_equal(source_open(&f->given.options, &f->source, &e), MILL_ECORRUPT);

@@ -47,8 +47,6 @@
 #define FOLDER_TICK_MS 10  /* the times of folders may lag by so much */
 #define LOOKS_APART    100 /* looking at the ends of files takes at most 1% of the time */
 
-extern const struct source_ops source_files;
-
 struct file_source {
     struct source base;
     struct file_watch watch;
@@ -545,7 +543,6 @@ static void close_source(struct source *base)
     memory_free(s->moved.items);
     file_tree_close(s->tree);
     file_watch_deinit(&s->watch);
-    memory_free(s);
 }
 
 /* Sets the options that another script may change while it reads the same files. */
@@ -569,11 +566,10 @@ static void set_options(struct file_source *s, const struct source_options *o)
     line_limit_init(&s->limit, o->graph->records_max);
 }
 
-static int open_source(const struct source_options *o, struct source **result, struct error *e)
+static int open_source(struct source *base, const struct source_options *o, struct error *e)
 {
     const struct settings *settings = &o->graph->settings;
-    struct file_source *s = memory_zero(1, sizeof *s);
-    s->base = (struct source){.ops = &source_files, .index = o->index, .store_id = o->store_id};
+    struct file_source *s = of(base);
     file_watch_init(&s->watch, o->graph->target, settings_text(settings, "pattern"));
     s->watch.once = o->mode.is_bounded;
     s->watch.is_recursive = settings_flag(settings, "recursive");
@@ -586,12 +582,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     if (rc == 0 && s->watch.is_recursive) {
         rc = file_tree_open(&s->watch, o, &s->tree, e);
     }
-    if (rc != 0) {
-        close_source(&s->base);
-        return rc;
-    }
-    *result = &s->base;
-    return 0;
+    return rc;
 }
 
 /* Keeps the source across a reload: it may have a removed file open, and know a million files. */
@@ -750,6 +741,7 @@ static const struct source_preview_ops preview_ops = {
 
 const struct source_ops source_files = {
     .name = "files",
+    .size = sizeof(struct file_source),
     .open = open_source,
     .plan = plan,
     .next_block = next_block,

@@ -30,8 +30,6 @@
 /* Stands for the partitions that the source may not know. */
 #define UNKNOWN_PARTITIONS LIMIT_KAFKA_PARTITIONS_MAX
 
-extern const struct source_ops source_kafka;
-
 struct kafka_source {
     struct source base;
     const struct graph_source *graph;
@@ -513,7 +511,6 @@ static void close_source(struct source *base)
     positions_deinit(&s->lossy);
     memory_free(s->note);
     arena_deinit(&s->arena);
-    memory_free(s);
 }
 
 static int load_positions(struct kafka_source *s, struct store *store, struct error *e)
@@ -534,10 +531,9 @@ static int start_threads(struct kafka_source *s, const struct source_options *o,
     return rc == 0 ? fetcher_open(&lasting, &s->block_queue.fetcher, e) : rc;
 }
 
-static int open_source(const struct source_options *o, struct source **result, struct error *e)
+static int open_source(struct source *base, const struct source_options *o, struct error *e)
 {
-    struct kafka_source *s = memory_zero(1, sizeof *s);
-    s->base = (struct source){.ops = &source_kafka, .index = o->index, .store_id = o->store_id};
+    struct kafka_source *s = of(base);
     s->graph = o->graph;
     s->block_queue = (struct block_queue){.positions = &s->positions, .once = o->mode.is_bounded};
     s->reports = !source_is_captured(o) && o->share == NULL;
@@ -545,13 +541,7 @@ static int open_source(const struct source_options *o, struct source **result, s
     s->note = o->share == NULL ? NULL : text_format(POSITIONS_NOTE, o->identity);
     arena_init(&s->arena);
     int rc = s->share == NULL ? load_positions(s, o->store, e) : 0;
-    rc = rc == 0 ? start_threads(s, o, e) : rc;
-    if (rc != 0) {
-        close_source(&s->base);
-        return rc;
-    }
-    *result = &s->base;
-    return 0;
+    return rc == 0 ? start_threads(s, o, e) : rc;
 }
 
 static const struct source_epoch_ops epoch_ops = {
@@ -599,6 +589,7 @@ static const struct source_past_ops past_ops = {
 
 const struct source_ops source_kafka = {
     .name = "kafka",
+    .size = sizeof(struct kafka_source),
     .open = open_source,
     .plan = plan,
     .is_drained = is_drained,

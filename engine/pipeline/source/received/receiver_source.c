@@ -406,7 +406,6 @@ static void close_source(struct source *base)
     texts_clear(&s->rereads);
     texts_clear(&s->asked);
     memory_free(s->name);
-    memory_free(s);
 }
 
 static int load_committed(struct store *store, uint16_t store_id,
@@ -444,10 +443,9 @@ static int open_log(struct receiver_source *s, const struct source_options *o, s
     return rc;
 }
 
-static int open_source(const struct source_options *o, struct source **result, struct error *e)
+static int open_source(struct source *base, const struct source_options *o, struct error *e)
 {
-    struct receiver_source *s = memory_zero(1, sizeof *s);
-    s->base = (struct source){.ops = &source_received, .index = o->index, .store_id = o->store_id};
+    struct receiver_source *s = of(base);
     s->name = memory_text(graph_source_name(o->graph));
     s->once = o->mode.is_bounded;
     s->idle_ms = o->idle_ms;
@@ -458,12 +456,10 @@ static int open_source(const struct source_options *o, struct source **result, s
     int rc = load_committed(o->store, o->store_id, &s->committed, e);
     rc = rc == 0 ? open_log(s, o, e) : rc;
     if (rc != 0) {
-        close_source(&s->base);
         return rc;
     }
     s->polled = receiver_log_text_end(s->log);
     begin(s);
-    *result = &s->base;
     return 0;
 }
 
@@ -680,6 +676,7 @@ static const struct source_reload_ops reload_ops = {
 
 const struct source_ops source_received = {
     .name = "received",
+    .size = sizeof(struct receiver_source),
     .open = open_source,
     .plan = plan,
     .next_block = next_block,

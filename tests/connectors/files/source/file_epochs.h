@@ -12,6 +12,7 @@
 #include "pipeline/source/reading.h"
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_given.h"
+#include "pipeline/source/source_past.h"
 #include "pipeline/state/store.h"
 
 #define STORE_ID 3
@@ -59,7 +60,7 @@ static inline int begin(void **state)
 static inline int end(void **state)
 {
     struct fixture *f = *state;
-    f->source->ops->close(f->source);
+    source_close(f->source);
     store_close(f->store);
     source_readers_destroy(f->reader);
     folder_remove(f->folder);
@@ -72,7 +73,7 @@ static inline int end(void **state)
 /* As after a crash, or a stop: what was not committed is forgotten. */
 static inline void restart(struct fixture *f)
 {
-    f->source->ops->close(f->source);
+    source_close(f->source);
     open_source(f);
 }
 

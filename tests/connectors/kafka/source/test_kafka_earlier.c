@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "connectors/kafka/source/topic_world.h"
 #include "pipeline/source/earlier_given.h"
+#include "pipeline/source/source_past.h"
 #include "pipeline/state/keys.h"
 
 #define OLDER                                                                                      \
@@ -51,7 +52,7 @@ static void run_job(struct topic_world *w)
     assert_int_equal(s->ops->commit_into(s, batch, NULL), 0);
     assert_int_equal(store_write(w->options.store, batch, true, NULL), 0);
     s->ops->committed(s);
-    s->ops->close(s);
+    source_close(s);
 }
 
 /* @param next  in and out: the number of each partition's next message. @return the sections */

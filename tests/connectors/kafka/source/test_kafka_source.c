@@ -1,6 +1,7 @@
 /* Goal: the source goes on where the store says, and a partition holds the watermark until it is
  * read to its end. Method: epochs by hand on librdkafka's mock cluster. */
 #include "connectors/kafka/source/topic_world.h"
+#include "pipeline/source/source_past.h"
 #include "pipeline/source/source_reload.h"
 #include "pipeline/source/source_report.h"
 
@@ -66,10 +67,10 @@ static void once_ends_where_the_topic_ended_at_the_start(void **state)
     topic_world_fill(w, 1, 2);
     assert_int_equal(read_epoch(s), 3);
     assert_true(holders(s) == 0 && s->ops->is_drained(s));
-    s->ops->close(s);
+    source_close(s);
     s = open_once(w);
     assert_int_equal(read_epoch(s), 5);
-    s->ops->close(s);
+    source_close(s);
 }
 
 static void another_script_goes_on_after_the_last_commit(void **state)
@@ -82,7 +83,7 @@ static void another_script_goes_on_after_the_last_commit(void **state)
     assert_int_equal(read_epoch(s), 5);
     w->settings[1].text = "t";
     assert_false(source_keep(s, &w->options));
-    s->ops->close(s);
+    source_close(s);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, topic_world_begin, topic_world_end)

@@ -11,6 +11,7 @@
 #include "pipeline/source/reader.h"
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_given.h"
+#include "pipeline/source/source_past.h"
 
 static void run_lines(struct job_world *j, const char *text)
 {
@@ -139,7 +140,7 @@ static void a_file_s_block_is_read_with_its_offsets(void **state)
     assert_non_null(strstr(job_dead(j), "\"offset\":8,\"record\":\"bad\"}"));
     assert_non_null(strstr(job_dead(j), "a.log\""));
     source->ops->block_done(source, &block, &done);
-    source->ops->close(source);
+    source_close(source);
     folder_remove(folder);
 }
 

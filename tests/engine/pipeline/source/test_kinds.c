@@ -2,6 +2,7 @@
  * Method: kinds by their names, opened for a store in memory. */
 #include "pipeline/source/reader.h"
 #include "pipeline/source/source.h"
+#include "pipeline/source/source_past.h"
 #include "source_given.h"
 
 /* What opens a source of a kind. */
@@ -19,7 +20,7 @@ static const struct source_ops *ops_of(const char *kind, bool queues_only, bool 
     given.options.mode.outputs = capture ? MODE_OUTPUTS_CAPTURED : MODE_OUTPUTS_PUBLISHED;
     assert_int_equal(source_open(&given.options, &source, NULL), 0);
     const struct source_ops *ops = source->ops;
-    source->ops->close(source);
+    source_close(source);
     store_close(store);
     return ops;
 }

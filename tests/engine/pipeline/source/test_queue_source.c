@@ -4,6 +4,7 @@
 
 #include "base/memory.h"
 #include "pipeline/source/reader.h"
+#include "pipeline/source/source_past.h"
 #include "pipeline/source/source_report.h"
 #include "source_given.h"
 
@@ -29,7 +30,7 @@ static void open_queue(struct fixture *f, uint32_t count)
     f->given.options.batch_count = count;
     f->given.options.index = 5;
     f->given.options.store_id = STORE_ID;
-    assert_int_equal(source_queue.open(&f->given.options, &f->source, NULL), 0);
+    assert_int_equal(source_open(&f->given.options, &f->source, NULL), 0);
     text[1] = '\x7f'; /* it has its own copy */
 }
 
@@ -45,7 +46,7 @@ static int begin(void **state)
 static int end(void **state)
 {
     struct fixture *f = *state;
-    f->source->ops->close(f->source);
+    source_close(f->source);
     store_close(f->store);
     memory_free(f);
     return 0;
@@ -53,7 +54,7 @@ static int end(void **state)
 
 static void reopen(struct fixture *f, uint32_t count)
 {
-    f->source->ops->close(f->source);
+    source_close(f->source);
     open_queue(f, count);
 }
 
@@ -221,7 +222,7 @@ static void a_damaged_position_is_refused_by_its_key(void **state)
         store_batch_put(batch, STORE_META, (struct slice){key, 3}, (struct slice){bytes, sizes[i]});
         assert_int_equal(store_write(f->store, batch, true, NULL), 0);
         store_batch_destroy(batch);
-        assert_int_equal(source_queue.open(&f->given.options, &source, &e), MILL_ECORRUPT);
+        assert_int_equal(source_open(&f->given.options, &source, &e), MILL_ECORRUPT);
         assert_non_null(strstr(e.message, "q/7"));
         assert_null(source);
     }

@@ -3,6 +3,7 @@
  * the calls that the runner makes. */
 #include "pipeline/source/received/receiver_source.h"
 #include "pipeline/source/source_given.h"
+#include "pipeline/source/source_past.h"
 #include "pipeline/source/source_report.h"
 #include "received.h"
 
@@ -21,6 +22,7 @@ static int open_source(struct fixture *f, struct error *e)
 {
     struct source_options *o = &f->given.options;
     given_begin(&f->given, "stdin", f->store);
+    f->given.graph.is_received = true;
     f->given.graph.records_max = f->records_max;
     o->disk = &f->x.disk;
     o->received = "data/received";
@@ -30,7 +32,7 @@ static int open_source(struct fixture *f, struct error *e)
     o->mode.is_bounded = f->once;
     o->index = 5;
     o->store_id = STORE_ID;
-    int rc = source_received.open(o, &f->source, e);
+    int rc = source_open(o, &f->source, e);
     f->x.log = rc == 0 ? receiver_source_log(f->source) : NULL;
     return rc;
 }
@@ -48,7 +50,7 @@ static int begin(void **state)
 static void reopen(struct fixture *f, bool once)
 {
     struct error e = {0};
-    f->source->ops->close(f->source);
+    source_close(f->source);
     f->once = once;
     if (open_source(f, &e) != 0) {
         fail_msg("%s", e.message);
@@ -58,7 +60,7 @@ static void reopen(struct fixture *f, bool once)
 static int end(void **state)
 {
     struct fixture *f = *state;
-    f->source->ops->close(f->source);
+    source_close(f->source);
     f->x.log = NULL;
     received_end(&f->x);
     store_close(f->store);
@@ -316,7 +318,7 @@ static void a_log_that_was_lost_is_refused(void **state)
     plan(f, 1000);
     expect_blocks(f, "a\n", 1);
     commit(f);
-    f->source->ops->close(f->source);
+    source_close(f->source);
     received_harm(&f->x, 0, 0, 10, 0);
     struct error e = {0};
     assert_int_equal(open_source(f, &e), MILL_EREFUSED);
@@ -333,7 +335,7 @@ static void a_damaged_position_is_refused_by_its_key(void **state)
     static const size_t sizes[] = {0, 15, 17, 5000};
     char bytes[5000] = {0};
     char key[3] = {'l', 0, STORE_ID};
-    f->source->ops->close(f->source);
+    source_close(f->source);
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
         struct store_batch *batch = store_batch_create();
         struct error e = {0};
