@@ -23,8 +23,6 @@
 #include "connectors/s3/object_list.h"
 #include "connectors/s3/object_past.h"
 #include "pipeline/source/reader.h"
-#include "pipeline/source/source_overrides.h"
-#include "pipeline/source/source_reload.h"
 
 /* Stands for the objects that the source may not know. watermark_found_files ignores it. */
 #define UNKNOWN_OBJECTS UINT64_MAX
@@ -606,15 +604,6 @@ static const struct source_report_ops report_ops = {
     .name_partition = name_partition,
 };
 
-static const struct source_override_ops override_ops = {
-    .apply = apply_override,
-};
-
-static const struct source_reload_ops reload_ops = {
-    .keep = keep,
-    .probe = probe,
-};
-
 const struct source_ops source_s3 = {
     .name = "s3",
     .size = sizeof(struct s3_source),
@@ -629,9 +618,10 @@ const struct source_ops source_s3 = {
     .each_partition = each_partition,
     .close = close_source,
     .find_outage = find_outage,
+    .apply_override = apply_override,
+    .keep = keep,
+    .probe = probe,
     .epoch = &epoch_ops,
     .report = &report_ops,
-    .overrides = &override_ops,
-    .reload = &reload_ops,
     .past = &past_ops,
 };

@@ -52,13 +52,13 @@ int source_probe(const struct source_options *o, const struct graph_source *runn
 {
     const struct source_ops *ops = ops_of(o);
     bool is_same = running != NULL && settings_are_equal(&running->settings, &o->graph->settings);
-    bool can_probe = o->recorded == NULL && ops->reload != NULL && ops->reload->probe != NULL;
-    return !can_probe || is_same ? 0 : ops->reload->probe(o, running == NULL, e);
+    bool can_probe = o->recorded == NULL && ops->probe != NULL;
+    return !can_probe || is_same ? 0 : ops->probe(o, running == NULL, e);
 }
 
 bool source_keep(struct source *s, const struct source_options *o)
 {
-    bool is_kept = s->ops->reload != NULL && s->ops == ops_of(o) && s->ops->reload->keep(s, o);
+    bool is_kept = s->ops->keep != NULL && s->ops == ops_of(o) && s->ops->keep(s, o);
     s->index = is_kept ? o->index : s->index;
     return is_kept;
 }

@@ -126,6 +126,7 @@ struct source_clock {
     int64_t frozen_ms;  /**< of the elapsed time, so much is no silence: the process stood still */
 };
 
+struct override;
 struct source;
 
 typedef void (*source_partition_fn)(void *context, uint64_t partition,
@@ -170,13 +171,16 @@ struct source_ops {
     bool (*find_outage)(const struct source *s, struct outage *found); /**< of its own threads */
     /** Orders the ties of partitions that have other numbers in another store. Not 0. */
     uint32_t (*rank_partition)(const char *name);
-    const struct source_epoch_ops *epoch;        /**< below */
-    const struct source_report_ops *report;      /**< source/source_report.h */
-    const struct source_override_ops *overrides; /**< source/source_overrides.h */
-    const struct source_reload_ops *reload;      /**< source/source_reload.h */
-    const struct source_cluster_ops *cluster;    /**< source/source_cluster.h */
-    const struct source_preview_ops *preview;    /**< source/source_preview.h */
-    const struct source_past_ops *past;          /**< source/past_kind.h */
+    /* source/source_overrides.h and source_reload.h describe these four. */
+    int (*apply_override)(struct source *s, const struct override *c);
+    void (*add_override_names)(struct source *s, struct buffer *names);
+    bool (*keep)(struct source *s, const struct source_options *o);
+    int (*probe)(const struct source_options *o, bool is_new, struct error *e);
+    const struct source_epoch_ops *epoch;     /**< below */
+    const struct source_report_ops *report;   /**< source/source_report.h */
+    const struct source_cluster_ops *cluster; /**< source/source_cluster.h */
+    const struct source_preview_ops *preview; /**< source/source_preview.h */
+    const struct source_past_ops *past;       /**< source/past_kind.h */
 };
 
 /** Optional steps of an epoch. Call them through the source_...() of the same name, below. The

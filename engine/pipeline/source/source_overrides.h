@@ -10,21 +10,16 @@
 #include "base/overrides.h"
 #include "pipeline/source/source.h"
 
-struct source_override_ops {
-    int (*apply)(struct source *s, const struct override *c);
-    void (*add_names)(struct source *s, struct buffer *names); /* NULL: no names to list */
-};
-
 /** @return 1: applied; 0: it changes nothing; MILL_ENOENT: it is not about this source */
 static inline int source_apply_override(struct source *s, const struct override *c)
 {
-    return s->ops->overrides == NULL ? MILL_ENOENT : s->ops->overrides->apply(s, c);
+    return s->ops->apply_override == NULL ? MILL_ENOENT : s->ops->apply_override(s, c);
 }
 
 /** Add the names that an override may refer to, with override_add_name. */
 static inline void source_add_override_names(struct source *s, struct buffer *names)
 {
-    if (s->ops->overrides != NULL && s->ops->overrides->add_names != NULL) {
-        s->ops->overrides->add_names(s, names);
+    if (s->ops->add_override_names != NULL) {
+        s->ops->add_override_names(s, names);
     }
 }

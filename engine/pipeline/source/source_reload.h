@@ -10,12 +10,6 @@
 #include "pipeline/flow/graph.h"
 #include "pipeline/source/source.h"
 
-/** Call these through the source_...() of the same name. */
-struct source_reload_ops {
-    bool (*keep)(struct source *s, const struct source_options *o);
-    int (*probe)(const struct source_options *o, bool is_new, struct error *e); /* NULL: no need */
-};
-
 /**
  * Before a reload, checks that the servers accept a source whose settings are new.
  * @param o needs only graph, label and job_name

@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/min_max.h"
+#include "base/overrides.h"
 #include "base/text.h"
 #include "connectors/files/source/again/file_earlier.h"
 #include "connectors/files/source/again/file_past.h"
@@ -34,8 +35,6 @@
 #include "pipeline/source/files/input_file.h"
 #include "pipeline/source/reader.h"
 #include "pipeline/source/source.h"
-#include "pipeline/source/source_overrides.h"
-#include "pipeline/source/source_reload.h"
 #include "pipeline/source/source_report.h"
 
 /* How many ranges are planned at a time if a limit on lines may end the epoch. */
@@ -723,15 +722,6 @@ static const struct source_report_ops report_ops = {
     .check_read = check_read,
 };
 
-static const struct source_override_ops override_ops = {
-    .apply = apply_override,
-    .add_names = add_override_names,
-};
-
-static const struct source_reload_ops reload_ops = {
-    .keep = keep,
-};
-
 static const struct source_preview_ops preview_ops = {
     .open = open_preview,
     .next_block = file_preview_next_block,
@@ -753,10 +743,11 @@ const struct source_ops source_files = {
     .each_partition = each_partition,
     .close = close_source,
     .find_outage = find_outage,
+    .apply_override = apply_override,
+    .add_override_names = add_override_names,
+    .keep = keep,
     .epoch = &epoch_ops,
     .report = &report_ops,
-    .overrides = &override_ops,
-    .reload = &reload_ops,
     .preview = &preview_ops,
     .past = &past_ops,
 };

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/overrides.h"
 #include "base/text.h"
 #include "connectors/kafka/source/block_queue.h"
 #include "connectors/kafka/source/discovery.h"
@@ -21,8 +22,6 @@
 #include "connectors/kafka/source/kafka_past.h"
 #include "pipeline/client/codec.h"
 #include "pipeline/source/source_cluster.h"
-#include "pipeline/source/source_overrides.h"
-#include "pipeline/source/source_reload.h"
 #include "pipeline/source/source_report.h"
 #include "pipeline/state/meta.h"
 #include "pipeline/state/shard_notes.h"
@@ -560,15 +559,6 @@ static const struct source_report_ops report_ops = {
     .name_partition = name_partition,
 };
 
-static const struct source_override_ops override_ops = {
-    .apply = apply_override,
-};
-
-static const struct source_reload_ops reload_ops = {
-    .keep = keep,
-    .probe = probe,
-};
-
 static const struct source_cluster_ops cluster_ops = {
     .reassign = reassign,
     .locate = locate,
@@ -600,12 +590,13 @@ const struct source_ops source_kafka = {
     .abandon = abandon,
     .each_partition = each_partition,
     .close = close_source,
+    .apply_override = apply_override,
+    .keep = keep,
+    .probe = probe,
     .epoch = &epoch_ops,
     .find_outage = find_outage,
     .rank_partition = positions_rank,
     .report = &report_ops,
-    .overrides = &override_ops,
-    .reload = &reload_ops,
     .cluster = &cluster_ops,
     .past = &past_ops,
 };

@@ -10,7 +10,6 @@
 #include "pipeline/source/joined_reader.h"
 #include "pipeline/source/received/receiver_past.h"
 #include "pipeline/source/source.h"
-#include "pipeline/source/source_reload.h"
 #include "pipeline/source/source_report.h"
 
 /* Of a source whose records have several lines. Its blocks end where a record is known to end,
@@ -670,10 +669,6 @@ static const struct source_report_ops report_ops = {
     .count = count,
 };
 
-static const struct source_reload_ops reload_ops = {
-    .keep = keep,
-};
-
 const struct source_ops source_received = {
     .name = "received",
     .size = sizeof(struct receiver_source),
@@ -687,8 +682,8 @@ const struct source_ops source_received = {
     .is_drained = is_drained,
     .each_partition = each_partition,
     .close = close_source,
+    .keep = keep,
     .epoch = &epoch_ops,
     .report = &report_ops,
-    .reload = &reload_ops,
     .past = &past_ops,
 };
