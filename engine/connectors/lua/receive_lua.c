@@ -77,15 +77,6 @@ static int append_page(struct receive_lua *s, struct received_record *record, st
     return rc;
 }
 
-static int sync_pages(struct receive_lua *s, struct error *e)
-{
-    if (receiver_log_sync(s->thread.base.log, e) != 0) {
-        receive_thread_fail(&s->thread, e);
-        return MILL_ESTOPPED;
-    }
-    return 0;
-}
-
 /* A bookmark without a heading is no position (guest.lua). @return false: stop */
 static bool forget_position(struct receive_lua *s)
 {
@@ -97,7 +88,7 @@ static bool forget_position(struct receive_lua *s)
     log_info("%s: with --reread, it begins without a position", s->thread.base.name);
     return receiver_log_bookmark(s->thread.base.log).size == 0 ||
            (append_page(s, &record, (struct slice){"", 0}) == 0 &&
-            sync_pages(s, &(struct error){0}) == 0);
+            receive_thread_sync(&s->thread, &(struct error){0}) == 0);
 }
 
 static int give_records(struct receive_lua *s, struct slice given, struct error *e)
@@ -170,7 +161,7 @@ static int answer_source(void *context, const char *name, struct slice given, st
         return 0;
     }
     if (strcmp(name, "sync") == 0) {
-        return sync_pages(s, e);
+        return receive_thread_sync(&s->thread, e);
     }
     pages_call(&s->pages, name);
     return net_call(&s->connector.net, name, given, into, e);

@@ -106,15 +106,6 @@ static int store(struct receive_mqtt *m)
     return rc;
 }
 
-static int sync_log(struct receive_mqtt *m, struct error *e)
-{
-    if (receiver_log_sync(m->thread.base.log, e) == 0) {
-        return 0;
-    }
-    receive_thread_fail(&m->thread, e);
-    return MILL_ESTOPPED;
-}
-
 /* Stores, syncs, then sends the answers. A repeated message needs the sync too: the run that
  * appended it may have been killed before syncing. */
 static int settle(struct receive_mqtt *m, struct error *e)
@@ -123,7 +114,7 @@ static int settle(struct receive_mqtt *m, struct error *e)
     if (rc != 0 || m->client.out.size == 0) {
         return rc;
     }
-    rc = sync_log(m, e);
+    rc = receive_thread_sync(&m->thread, e);
     return rc == 0 ? mqtt_flush(&m->client, e) : rc;
 }
 
@@ -135,7 +126,7 @@ static int report_subscriptions(struct receive_mqtt *m, struct error *e)
     struct receiver *x = &m->thread.base;
     const struct mqtt_subscriber *s = &m->subscriber;
     uint32_t refused = mqtt_filters_count(buffer_slice(&s->refused));
-    receiver_source_set_refused_filters(x->source, refused);
+    receiver_source_counts(x->source)->refused_filters = refused;
     if (mqtt_subscriber_is_all_refused(s)) {
         outage_note(&x->source->outage, "%s", s->refusal.message);
         mqtt_heartbeat_switch(&m->heartbeat, false);
@@ -203,7 +194,7 @@ static void compare_sessions(struct receive_mqtt *m)
                  x->name, m->client.address.shown, id);
     }
     if (!is_ours || !terms->has_session) {
-        receiver_source_count_lost(x->source, 0, m->session->client != 0);
+        receiver_source_counts(x->source)->lost_sessions += m->session->client != 0;
         mqtt_session_reset(m->session, client);
     }
     if (terms->session_expiry_s < m->login.session_expiry_s && !m->was_logged_in) {
@@ -221,7 +212,7 @@ static int log_in(struct receive_mqtt *m, struct error *e)
     uint8_t confirmed_qos = m->session->confirmed_qos;
     m->session->confirmed_qos = MQTT_UNCONFIRMED;
     int rc = store(m);
-    rc = rc == 0 ? sync_log(m, e) : rc;
+    rc = rc == 0 ? receive_thread_sync(&m->thread, e) : rc;
     rc = rc == 0 ? mqtt_log_in(&m->client, m->login, e) : rc;
     if (rc != 0) {
         return rc;
@@ -240,7 +231,7 @@ static void report_doubt(struct receive_mqtt *m, const struct mqtt_packet *p)
 {
     unsigned doubt = m->inbox.payload.doubt;
     if (doubt != 0) {
-        receiver_source_count_doubtful(m->thread.base.source);
+        receiver_source_counts(m->thread.base.source)->doubtful_payloads++;
     }
     if ((doubt & ~m->doubts) != 0) {
         log_warn("%s: a message of %.*s %s", m->thread.base.name, (int)p->topic.size, p->topic.data,
@@ -330,7 +321,7 @@ static int run_round(struct receive_mqtt *m, struct error *e)
 static int explain_loss(struct receive_mqtt *m, struct error *e)
 {
     bool is_hung_up = m->client.wire.is_hung_up;
-    receiver_source_count_lost(m->thread.base.source, 1, 0);
+    receiver_source_counts(m->thread.base.source)->lost_connections++;
     if ((is_hung_up || m->was_thrown_out) && mqtt_subscriber_lose(&m->subscriber, m->last_reason)) {
         return MUST_RECONNECT;
     }
@@ -471,7 +462,7 @@ static int start(struct receiver *x, struct error *e)
     mqtt_init(&m->client, &x->settings, &m->thread.stop_wanted, m->stop_fd);
     mqtt_inbox_init(&m->inbox, (unsigned)settings_count(&x->settings, "reading"), x->recoder);
     buffer_init(&m->bookmark, RECEIVED_NOTE_BYTES_MAX);
-    receiver_source_set_refused_filters(x->source, 0);
+    receiver_source_counts(x->source)->refused_filters = 0;
     outage_end(&x->source->outage); /* clear the outage of a receiver with other settings */
     return receive_thread_start(x, is_once(m) ? run_once : run_forever, e);
 }

@@ -91,6 +91,15 @@ void receive_thread_fail(struct receive_thread *t, const struct error *e)
     report(t, &t->failed, e);
 }
 
+int receive_thread_sync(struct receive_thread *t, struct error *e)
+{
+    if (receiver_log_sync(t->base.log, e) != 0) {
+        receive_thread_fail(t, e);
+        return MILL_ESTOPPED;
+    }
+    return 0;
+}
+
 void receive_thread_end_input(struct receive_thread *t, const struct error *fault)
 {
     LOCKED(&t->lock);

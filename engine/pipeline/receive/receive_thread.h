@@ -65,6 +65,8 @@ bool receive_thread_put(struct receive_thread *t, struct slice lines, struct sli
 int receive_thread_offer(struct receive_thread *t, struct received_record *record,
                          struct slice bytes, int64_t ms);
 bool receive_thread_end_connection(struct receive_thread *t);
+/** Sync the log. @return 0; MILL_ESTOPPED: the sync has failed, which ends the job */
+int receive_thread_sync(struct receive_thread *t, struct error *e);
 /** Nothing more will come. @param fault  see struct receiver */
 void receive_thread_end_input(struct receive_thread *t, const struct error *fault);
 /** End the job. */

@@ -270,7 +270,7 @@ void receiver_make_utf8(struct receiver *x, struct buffer *lines)
         x->has_advised = true;
     }
     while (encoding_next_line(ENCODING_NOT_UTF8, &rest, &line)) {
-        receiver_source_count_escaped(x->source, 1);
+        receiver_source_counts(x->source)->escaped++;
     }
     (void)json_make_utf8(lines, 0);
 }
@@ -278,7 +278,7 @@ void receiver_make_utf8(struct receiver *x, struct buffer *lines)
 void receiver_refused(struct receiver *x, const char *why)
 {
     x->refusals++;
-    receiver_source_count_refused(x->source);
+    receiver_source_counts(x->source)->refused++;
     if (why != NULL) {
         warn_once(x, "input was refused", why);
     }

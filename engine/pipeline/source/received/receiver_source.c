@@ -38,14 +38,9 @@ struct receiver_source {
     struct receiver_log *log;
     char *name; /* for messages */
     bool once;
-    bool has_ended;   /* nothing more will be received */
-    bool is_blocked;  /* there is no room for more before a commit */
-    uint64_t escaped; /* records, since the source was opened */
-    uint64_t refused; /* requests, messages and clients, since then */
-    _Atomic uint64_t lost_connections;
-    _Atomic uint64_t lost_sessions;
-    _Atomic uint64_t refused_filters;
-    _Atomic uint64_t doubtful_payloads;
+    bool has_ended;  /* nothing more will be received */
+    bool is_blocked; /* there is no room for more before a commit */
+    struct receiver_counts counts;
     _Atomic int64_t idle_ms;
     atomic_bool is_table;
     int64_t max_outage_ms;
@@ -514,30 +509,9 @@ void receiver_source_block_input(struct source *s, bool is_blocked)
     of(s)->is_blocked = is_blocked;
 }
 
-void receiver_source_count_escaped(struct source *s, uint64_t records)
+struct receiver_counts *receiver_source_counts(struct source *s)
 {
-    of(s)->escaped += records;
-}
-
-void receiver_source_count_refused(struct source *s)
-{
-    of(s)->refused++;
-}
-
-void receiver_source_count_lost(struct source *s, uint64_t connections, uint64_t sessions)
-{
-    of(s)->lost_connections += connections;
-    of(s)->lost_sessions += sessions;
-}
-
-void receiver_source_set_refused_filters(struct source *s, uint64_t filters)
-{
-    of(s)->refused_filters = filters;
-}
-
-void receiver_source_count_doubtful(struct source *s)
-{
-    of(s)->doubtful_payloads++;
+    return &of(s)->counts;
 }
 
 int64_t receiver_source_idle_ms(const struct source *s)
@@ -604,12 +578,12 @@ static void count(const struct source *base, struct source_count *count)
     const struct receiver_source *s = of_const(base);
     uint64_t left = receiver_log_text_end(s->log) - s->committed.text;
     count->received_bytes += left;
-    count->escaped += s->escaped;
-    count->refused += s->refused;
-    count->lost_connections += s->lost_connections;
-    count->lost_sessions += s->lost_sessions;
-    count->refused_filters += s->refused_filters;
-    count->doubtful_payloads += s->doubtful_payloads;
+    count->escaped += s->counts.escaped;
+    count->refused += s->counts.refused;
+    count->lost_connections += s->counts.lost_connections;
+    count->lost_sessions += s->counts.lost_sessions;
+    count->refused_filters += s->counts.refused_filters;
+    count->doubtful_payloads += s->counts.doubtful_payloads;
     source_count_unread(count, &(struct source_unread){0, s->committed.text, .bytes = left});
 }
 

@@ -65,18 +65,18 @@ bool receiver_source_is_table(const struct source *s);
 /** The peer was asked, and all that it had is in the log. @thread any */
 void receiver_source_count_look(struct source *s);
 
-/** Counts records that were not UTF-8, and went into the log with escapes. */
-void receiver_source_count_escaped(struct source *s, uint64_t records);
+/** What the receivers of a source count for struct source_count, since the source was opened. */
+struct receiver_counts {
+    uint64_t escaped; /**< records that were not UTF-8, and went into the log with escapes */
+    uint64_t refused; /**< requests, messages and clients */
+    /* Any thread may change these. */
+    _Atomic uint64_t lost_connections; /**< to a broker */
+    _Atomic uint64_t lost_sessions;
+    _Atomic uint64_t refused_filters;   /**< that the broker refuses now */
+    _Atomic uint64_t doubtful_payloads; /**< that may need another option */
+};
 
-/** Counts a request, message or client that was refused. */
-void receiver_source_count_refused(struct source *s);
-
-/** Counts lost connections to a broker, and lost sessions. @thread any */
-void receiver_source_count_lost(struct source *s, uint64_t connections, uint64_t sessions);
-/** Sets how many filters the broker refuses now. @thread any */
-void receiver_source_set_refused_filters(struct source *s, uint64_t filters);
-/** Counts a payload that may need another option. @thread any */
-void receiver_source_count_doubtful(struct source *s);
+struct receiver_counts *receiver_source_counts(struct source *s);
 
 /** Returns source_options.idle_ms, which a reload may change. @thread any */
 int64_t receiver_source_idle_ms(const struct source *s);
