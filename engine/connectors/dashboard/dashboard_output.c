@@ -48,12 +48,6 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
     return outbox_prepare(o, &m, rows, manifest, e);
 }
 
-static bool is_idle(const struct output *o, int64_t clock_ms)
-{
-    (void)o, (void)clock_ms;
-    return true;
-}
-
 const struct output_ops output_to_dashboard = {
     .name = "to_dashboard",
     .view = &row_view_of_chart,
@@ -62,7 +56,7 @@ const struct output_ops output_to_dashboard = {
     .manifests = {&chart_ops},
     .open = open_chart,
     .prepare = prepare,
-    .is_idle = is_idle,
+    .needs_rows = true,
 };
 
 const struct output_ops output_to_metrics = {
@@ -73,5 +67,5 @@ const struct output_ops output_to_metrics = {
     .manifests = {&chart_ops},
     .open = open_chart,
     .prepare = prepare,
-    .is_idle = is_idle,
+    .needs_rows = true,
 };

@@ -145,5 +145,5 @@ const struct output_ops output_to_http = {
     .prepare = prepare,
     .commit_into = commit_into,
     .committed = committed,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };

@@ -36,11 +36,6 @@ static bool key(struct row_view *v, struct slice row, struct buffer *into)
     return has_id;
 }
 
-static void key_json(struct row_view *v, struct slice row, struct buffer *into)
-{
-    key(v, row, into);
-}
-
 static bool deletes(struct row_view *v, struct slice row)
 {
     (void)v;
@@ -59,7 +54,6 @@ const struct row_view_ops row_view_of_http = {
     .of_place = "url",
     .json = json,
     .key = key,
-    .key_json = key_json,
     .deletes = deletes,
     .deletion = deletion,
 };

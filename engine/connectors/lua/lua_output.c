@@ -111,12 +111,6 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
     return run_request(o, &unused, e);
 }
 
-/* A connector that fails has closed its connections already. */
-static void disconnect_output(struct remote *r)
-{
-    (void)r;
-}
-
 /* --- rows --- */
 
 /* Reads the rows of the next call. */
@@ -221,11 +215,11 @@ static void close_output(struct output *base)
     buffer_deinit(&o->places);
 }
 
+/* A connector that fails has closed its connections already, so there is no `disconnect`. */
 static const struct remote_ops connector_target = {
     .connect = connect_output,
     .put_mark = put_mark,
     .send = send_rows,
-    .disconnect = disconnect_output,
 };
 
 static const struct manifest_ops connector_rows = {
@@ -245,5 +239,5 @@ const struct output_ops output_to = {
     .open = open_output,
     .close = close_output,
     .prepare = remote_prepare,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };

@@ -46,11 +46,6 @@ static bool add_key(struct row_view *v, struct slice row, struct buffer *into)
     return size > 0;
 }
 
-static void add_key_json(struct row_view *v, struct slice row, struct buffer *into)
-{
-    add_key(v, row, into);
-}
-
 static void add_deletion(struct row_view *v, struct slice row, struct buffer *into)
 {
     (void)v;
@@ -63,7 +58,6 @@ const struct row_view_ops row_view_of_connector = {
     .open = open_view,
     .json = add_json,
     .key = add_key,
-    .key_json = add_key_json,
     .deletes = is_deletion,
     .deletion = add_deletion,
 };

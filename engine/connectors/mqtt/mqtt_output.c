@@ -96,5 +96,5 @@ const struct output_ops output_to_mqtt = {
     .open = remote_open,
     .close = close_output,
     .prepare = remote_prepare,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };

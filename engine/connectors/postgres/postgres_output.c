@@ -241,5 +241,5 @@ const struct output_ops output_to_postgres = {
     .open = open_output,
     .close = remote_close,
     .prepare = remote_prepare,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };

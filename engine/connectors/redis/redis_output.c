@@ -133,5 +133,5 @@ const struct output_ops output_to_redis = {
     .open = remote_open,
     .close = remote_close,
     .prepare = remote_prepare,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };

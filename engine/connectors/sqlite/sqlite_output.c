@@ -150,5 +150,5 @@ const struct output_ops output_to_sqlite = {
     .open = open_output,
     .close = remote_close,
     .prepare = remote_prepare,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };

@@ -109,13 +109,6 @@ static int prepare_all(struct output *o, const struct output_epoch *epoch, struc
     return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
 }
 
-static bool is_idle(const struct output *o, int64_t clock_ms)
-{
-    (void)o;
-    (void)clock_ms;
-    return true;
-}
-
 const struct output_ops output_to_stdout = {
     .name = "to_stdout",
     .view = &row_view_of_lines,
@@ -124,5 +117,5 @@ const struct output_ops output_to_stdout = {
     .manifests = {&stream_ops},
     .writes_extents = true,
     .prepare = prepare_all,
-    .is_idle = is_idle,
+    .needs_rows = true,
 };

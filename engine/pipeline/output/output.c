@@ -42,7 +42,7 @@ void output_committed(struct output *o)
 
 bool output_is_idle(const struct output *o, bool is_due, int64_t clock_ms)
 {
-    return o->ops->is_idle == NULL ? !is_due : o->ops->is_idle(o, clock_ms);
+    return o->ops->is_idle == NULL ? o->ops->needs_rows || !is_due : o->ops->is_idle(o, clock_ms);
 }
 
 struct manifest output_manifest(const struct output *o, const struct output_epoch *epoch,

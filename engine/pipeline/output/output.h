@@ -132,6 +132,7 @@ struct output_ops {
     enum rows_framing framing; /**< of the rows that workers make */
     bool owns_folder;          /**< its target is a folder, and it owns all part files there */
     bool writes_extents;       /**< workers write its file of outbox/: output/extent_file.h */
+    bool needs_rows;           /**< an epoch without rows never gives it anything to do */
     const struct manifest_ops *manifests[2]; /**< the kinds that it makes; the second may be NULL */
     const struct remote_ops *remote;         /**< its target is a server: output/remote.h */
     const struct output_ops *in_cluster;     /**< replaces this kind in a cluster; or NULL */
@@ -153,8 +154,8 @@ struct output_ops {
                 struct kafka_producer *producer, struct error *e);
     int (*commit_into)(struct output *o, struct store_batch *batch);
     void (*committed)(struct output *o);
-    /** Whether an epoch without rows gives the output nothing to do. NULL: the output is idle only
-     * in epochs in which no results are due (output_is_idle). */
+    /** Whether an epoch without rows gives the output nothing to do. NULL: the output is idle if it
+     * `needs_rows`, or if no results are due (output_is_idle). */
     bool (*is_idle)(const struct output *o, int64_t clock_ms);
     /** Whether the output still uses this temporary file of its folder, or of outbox/. */
     bool (*keeps)(const struct output *o, const char *name);

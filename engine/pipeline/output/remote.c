@@ -93,7 +93,9 @@ void remote_leave(struct remote *r)
 {
     if (r->is_connected) {
         r->is_connected = false;
-        r->base.ops->remote->disconnect(r);
+        if (r->base.ops->remote->disconnect != NULL) {
+            r->base.ops->remote->disconnect(r);
+        }
     }
 }
 
@@ -124,13 +126,6 @@ int remote_prepare(struct output *o, const struct output_epoch *epoch, struct ro
     struct manifest m = remote_manifest(r, epoch);
     r->preparing = rows->row_count > 0 && r->has_marks ? epoch->number : 0;
     return rows->row_count == 0 ? 0 : outbox_prepare(o, &m, rows, manifest, e);
-}
-
-bool remote_is_idle(const struct output *o, int64_t clock_ms)
-{
-    (void)o;
-    (void)clock_ms;
-    return true;
 }
 
 bool remote_may_start_without(const struct remote *r)
@@ -419,7 +414,7 @@ const struct output_ops output_forwarded = {
     .name = "forwarded",
     .size = sizeof(struct remote),
     .open = open_forwarded,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };
 
 struct remote *remote_open_shared(const struct output_ops *ops, const struct output_env *env,

@@ -53,7 +53,7 @@ struct remote_ops {
      *  remote_mark_after. A kind that sends an epoch in one transaction can use
      *  MARK_ALL_ROWS in all its marks; then `skipped` is 0. */
     int (*send)(struct remote *r, const struct publication *p, uint64_t skipped, struct error *e);
-    /** Called once after each connect, even if the connect failed. */
+    /** Called once after each connect, even if the connect failed. NULL: nothing stays open. */
     void (*disconnect)(struct remote *r);
     /** For a cluster: read the mark of remote_mark_name again, as `connect` does. */
     int (*read_mark)(struct remote *r, struct mark *found, struct error *e);
@@ -116,14 +116,13 @@ struct remote {
     struct unfilled_columns unfilled; /**< for the thread that sends rows into columns */
 };
 
-/* --- for the tables of a kind: output_ops.open, close, prepare, is_idle; manifest_ops.publish.
+/* --- for the tables of a kind: output_ops.open, close, prepare; manifest_ops.publish.
  * A kind with its own open or close calls these first. --- */
 
 int remote_open(struct output *o, struct error *e);
 void remote_close(struct output *o);
 int remote_prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e);
-bool remote_is_idle(const struct output *o, int64_t clock_ms);
 int remote_publish(const struct publication *p, struct error *e);
 
 /** After remote_open: let epochs begin even if the target has never answered. */

@@ -127,7 +127,11 @@ void row_view_json(struct row_view *v, struct slice row, struct buffer *into)
 void row_view_key_json(struct row_view *v, struct slice row, struct buffer *into)
 {
     size_t start = into->size;
-    v->ops->key_json(v, row, into);
+    if (v->ops->key_json != NULL) {
+        v->ops->key_json(v, row, into);
+    } else {
+        v->ops->key(v, row, into);
+    }
     finish_json(into, start);
 }
 

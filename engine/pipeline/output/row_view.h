@@ -53,7 +53,8 @@ struct row_view_ops {
      */
     bool (*content)(struct row_view *v, struct slice row, struct buffer *into);
     /* For rows with keys; see the row_view_...() functions below. `deletion` appends a row that
-     * deletes the key of `row`. The last two are for views that merge. */
+     * deletes the key of `row`. Without `key_json`, the bytes of `key` are JSON. The last two
+     * are for views that merge. */
     bool (*key)(struct row_view *v, struct slice row, struct buffer *into);
     void (*key_json)(struct row_view *v, struct slice row, struct buffer *into);
     bool (*window)(struct row_view *v, struct slice row, int64_t *start_ms);

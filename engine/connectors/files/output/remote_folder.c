@@ -321,16 +321,11 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     return rc;
 }
 
-static void disconnect(struct remote *r)
-{
-    (void)r; /* nothing stays open, so the folder can be unmounted */
-}
-
+/* Nothing stays open between two calls, so the folder can be unmounted. */
 static const struct remote_ops folder_ops = {
     .connect = connect_folder,
     .put_mark = put_mark,
     .send = send_rows,
-    .disconnect = disconnect,
     .takes_many = true,
 };
 

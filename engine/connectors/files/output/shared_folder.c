@@ -205,17 +205,11 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     return finish(f, e);
 }
 
-static void disconnect(struct remote *r)
-{
-    (void)r; /* nothing stays open */
-}
-
 static const struct remote_ops folder_ops = {
     .connect = read_mark,
     .read_mark = read_mark,
     .swap_mark = swap_mark,
     .send = send_rows,
-    .disconnect = disconnect,
 };
 
 /* --- struct output_ops --- */

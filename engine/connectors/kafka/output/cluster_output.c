@@ -91,13 +91,6 @@ static int send_rows(struct output *o, uint64_t epoch, struct rows_reader *rows,
     return rc;
 }
 
-static bool is_idle(const struct output *o, int64_t clock_ms)
-{
-    (void)o;
-    (void)clock_ms;
-    return true;
-}
-
 static void close_output(struct output *o)
 {
     struct cluster_output *c = (struct cluster_output *)o;
@@ -112,5 +105,5 @@ const struct output_ops output_to_kafka_in_cluster = {
     .framing = ROWS_FRAMED,
     .close = close_output,
     .send = send_rows,
-    .is_idle = is_idle,
+    .needs_rows = true,
 };

@@ -410,5 +410,5 @@ const struct output_ops output_to_kafka = {
     .open = open_output,
     .close = close_output,
     .prepare = remote_prepare,
-    .is_idle = remote_is_idle,
+    .needs_rows = true,
 };
