@@ -86,10 +86,6 @@ static CURLcode run(struct http_transfer *t, CURLM *multi)
 int http_send(struct http_client *c, const struct http_request *request,
               struct http_response *response, struct error *e)
 {
-    *response = (struct http_response){.body = response->body};
-    if (response->body != NULL) {
-        buffer_clear(response->body);
-    }
     struct http_transfer t = {
         .easy = c->easy, .request = request, .response = response, .heard_us = clock_elapsed_us()};
     int rc = http_transfer_prepare(&t, &c->server, e);

@@ -87,10 +87,6 @@ int http_pool_begin(struct http_pool *p, uint32_t slot, const struct http_reques
     if (easy == NULL) {
         return error_set(e, MILL_EFAILED, "libcurl cannot make a client");
     }
-    *response = (struct http_response){.body = response->body};
-    if (response->body != NULL) {
-        buffer_clear(response->body);
-    }
     s->transfer = (struct http_transfer){.easy = easy, .request = request, .response = response};
     http_curl.easy_setopt(easy, CURLOPT_PRIVATE, s);
 #if LIBCURL_VERSION_NUM >= 0x075700

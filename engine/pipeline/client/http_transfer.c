@@ -268,6 +268,10 @@ int http_transfer_prepare(struct http_transfer *t, const struct http_server *ser
 {
     const struct http_request *request = t->request;
     t->server = server;
+    *t->response = (struct http_response){.body = t->response->body};
+    if (t->response->body != NULL) {
+        buffer_clear(t->response->body);
+    }
     http_curl.easy_setopt(t->easy, CURLOPT_NOSIGNAL, 1L);
     http_curl.easy_setopt(t->easy, CURLOPT_TCP_KEEPALIVE, 1L);
     http_curl.easy_setopt(t->easy, CURLOPT_USERAGENT, "tidemill/" TIDEMILL_VERSION);

@@ -285,17 +285,6 @@ void publisher_wake(struct publisher *p, struct lane *l)
     l->is_resting = false;
 }
 
-static int write_notes(struct publisher *p, struct error *e)
-{
-    OWNED_BATCH *batch = store_batch_create();
-    publisher_commit_into(p, batch);
-    int rc = store_write(p->env->store, batch, true, e);
-    if (rc == 0) {
-        publisher_committed(p);
-    }
-    return rc;
-}
-
 int publisher_step(struct publisher *p, struct error *e)
 {
     struct error own;
@@ -315,7 +304,7 @@ int publisher_step(struct publisher *p, struct error *e)
     uint64_t batches = oldest->batches;
     do {
         publisher_wake(p, oldest);
-        rc = lane_needs_commit(oldest) ? write_notes(p, e) : 0;
+        rc = lane_needs_commit(oldest) ? publisher_write_marks(p, p->env->store, e) : 0;
         rc = rc == 0 ? send_oldest(p, oldest, e) : rc;
     } while (rc == 1 && oldest->batches == batches);
     return rc;

@@ -218,9 +218,7 @@ int remote_roll_each(struct store *store, remote_roll_fn fn, void *context, stru
 static int close_file(const struct output_env *env, const struct manifest *m,
                       struct store_batch *batch, struct error *e)
 {
-    XXH3_state_t *sum = hash_sum_create();
-    int rc = cut(env, m, sum, e);
-    XXH3_freeState(sum);
+    int rc = cut(env, m, NULL, e);
     meta_remove(batch, meta_key_numbered(META_REMOTE_ROLL, m->output));
     return rc < 0 ? rc : 0;
 }

@@ -43,18 +43,10 @@ static bool is_of_folder(const struct missing *m, struct slice folder)
     return text_same_path(text, m->target.folder);
 }
 
-static bool is_good(const struct missing *m, uint16_t output, const struct roll *roll)
-{
-    XXH3_state_t *sum = hash_sum_create();
-    int rc = roll_cut(roll, &m->target, output, sum, NULL);
-    XXH3_freeState(sum);
-    return rc == 0;
-}
-
 static int check_open_file(void *context, const struct open_file *f)
 {
     struct missing *m = context;
-    if (!is_of_folder(m, f->folder) || is_good(m, f->output, &f->roll)) {
+    if (!is_of_folder(m, f->folder) || roll_cut(&f->roll, &m->target, f->output, NULL, NULL) == 0) {
         return 0;
     }
     add_missing(m, f->roll.rows, f->roll.first_epoch);

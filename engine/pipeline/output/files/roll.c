@@ -93,6 +93,8 @@ int roll_cut_file(const struct roll *r, const struct target *t, const char *path
     if (rc != 0) {
         return rc;
     }
+    XXH3_state_t *own = sum == NULL ? hash_sum_create() : NULL;
+    sum = own == NULL ? sum : own;
     XXH3_64bits_reset(sum);
     rc = sum_up(disk, &file, r->length, sum, e);
     if (rc == 0 && XXH3_64bits_digest(sum) != r->checksum) {
@@ -105,6 +107,7 @@ int roll_cut_file(const struct roll *r, const struct target *t, const char *path
     rc = rc == 0 ? disk_sync(disk, &file, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(roll_after_truncate, e) : rc;
     disk_close(disk, &file);
+    XXH3_freeState(own);
     return rc;
 }
 
@@ -186,17 +189,6 @@ bool roll_goes_on(const struct output_removed *removed, uint16_t number, bool is
     return false;
 }
 
-/* Checks the folder first, so that a replaced or missing folder is not blamed on the file. */
-static int cut_file(const struct target *t, uint16_t output, const struct roll *roll,
-                    struct error *e)
-{
-    XXH3_state_t *sum = hash_sum_create();
-    int rc = target_check(t, e);
-    rc = rc == 0 ? roll_cut(roll, t, output, sum, e) : rc;
-    XXH3_freeState(sum);
-    return rc;
-}
-
 static int add_closing(struct finishing *f, const struct manifest *m)
 {
     OWNED_BUFFER bytes = {.max = ROLL_BYTES_MAX};
@@ -229,7 +221,9 @@ static int finish(void *context, const struct open_file *file)
     m.id = batch_ids_of(env->ids, env->epoch);
     m.name = slice_of(name);
     int rc = folder_mark_lock(&t, env, f->e);
-    rc = rc == 0 ? cut_file(&t, file->output, &file->roll, f->e) : rc;
+    /* Check the folder first, so that a replaced or missing folder is not blamed on the file. */
+    rc = rc == 0 ? target_check(&t, f->e) : rc;
+    rc = rc == 0 ? roll_cut(&file->roll, &t, file->output, NULL, f->e) : rc;
     rc = rc == 0 ? add_closing(f, &m) : rc;
     target_deinit(&t);
     return rc;

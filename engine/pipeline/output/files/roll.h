@@ -49,7 +49,7 @@ int roll_decode(struct slice bytes, struct open_file *f, struct error *e)
 
 /**
  * Checks the committed bytes of an output's open file, and cuts off the bytes after them.
- * @param sum  out: the checksum of the committed bytes, to be continued
+ * @param sum  out: the checksum of the committed bytes, to be continued; or NULL
  * @return 0; MILL_EREFUSED: the file is gone, or shorter than committed; MILL_ECORRUPT;
  *         or a disk error
  */
