@@ -485,7 +485,6 @@ static int open_source(struct source *base, const struct source_options *o, stru
     w->once = o->mode.is_bounded;
     w->new_files_only = settings_flag(&s->settings, "new_files_only");
     w->list.by_name = settings_flag(&s->settings, "by_name");
-    file_plan_init(&s->plan);
     set_options(s, o);
     int rc = file_registry_load(&w->registry, o->store_id, o->store, e);
     return rc == 0 ? downloader_open(o, !w->registry.source.was_polled, &s->downloader, e) : rc;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "base/search.h"
 
 enum { STARTS_A_RECORD = 1, TAKES_UNFINISHED = 2, IS_STREAM = 4, IS_SUMMED = 8, IS_EARLIER = 16 };
 
@@ -70,11 +71,7 @@ void section_add_partition(void *section, uint64_t partition, enum watermark_pro
 void section_move_partition(void *section, uint64_t partition, enum watermark_progress place)
 {
     struct section *s = section;
-    uint32_t at = 0;
-    for (uint32_t end = s->run_count; end - at > 1;) {
-        uint32_t middle = at + (end - at) / 2;
-        *(s->runs[middle].first <= partition ? &at : &end) = middle;
-    }
+    uint32_t at = SEARCH_LAST(i, s->run_count, s->runs[i].first <= partition);
     struct partition_run run = s->run_count > 0 ? s->runs[at] : (struct partition_run){0};
     if (partition - run.first >= run.count || run.place == place) {
         return;

@@ -13,11 +13,6 @@
  * with this much to read is later recognized by its time (again/file_past.h). */
 #define UNSUMMED_BYTES_MIN (2 * (uint64_t)LIMIT_BLOCK_BYTES)
 
-void file_plan_init(struct file_plan *p)
-{
-    *p = (struct file_plan){0};
-}
-
 void file_plan_deinit(struct file_plan *p)
 {
     file_plan_clear(p);

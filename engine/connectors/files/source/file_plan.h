@@ -40,6 +40,7 @@ struct file_range {
     uint32_t in_flight;      /**< blocks handed out and not done */
 };
 
+/** All zero: empty. */
 struct file_plan {
     struct file_range *ranges; /**< by serial */
     uint32_t count;
@@ -58,7 +59,6 @@ struct file_plan {
     bool is_rerun; /**< it holds what an abandoned epoch handed out, and no more */
 };
 
-void file_plan_init(struct file_plan *p);
 void file_plan_deinit(struct file_plan *p);
 
 /** Drop the plan and close its files. Nobody reads its blocks any more. */

@@ -38,7 +38,6 @@ struct source_preview *file_preview_open(const struct source *source, const stru
     p->source = source->index;
     p->watch = w;
     copy_backlog(&p->next, &w->registry, running, bytes_max);
-    file_plan_init(&p->plan);
     p->plan.graph = running->graph;
     p->plan.is_noted = running->is_noted;
     file_plan_make(&p->plan, &p->next, bytes_max);

@@ -465,7 +465,7 @@ static uint64_t line(struct source_reader *base, uint64_t offset)
         return 0;
     }
     const char *from = r->w.text.data + (r->counted_to - r->w.at);
-    r->line_ends += line_ends_count(from, (size_t)(offset - r->counted_to));
+    r->line_ends += slice_count((struct slice){from, (size_t)(offset - r->counted_to)}, '\n');
     r->counted_to = offset;
     return r->line_ends + 1;
 }

@@ -85,10 +85,6 @@ struct file_registry {
     uint32_t index_mask;
 };
 
-static inline void file_registry_init(struct file_registry *r)
-{
-    *r = (struct file_registry){0};
-}
 void file_registry_deinit(struct file_registry *r);
 
 /** Read what the store knows. The registry is empty. @return 0, MILL_ECORRUPT, MILL_EIO */

@@ -575,7 +575,6 @@ static int open_source(struct source *base, const struct source_options *o, stru
     s->watch.own = own_files_of(o->key, o->spill);
     s->watch.new_files_only = settings_flag(settings, "new_files_only");
     s->is_by_name = s->watch.list.by_name = settings_flag(settings, "by_name");
-    file_plan_init(&s->plan);
     set_options(s, o);
     int rc = file_registry_load(&s->watch.registry, o->store_id, o->store, e);
     if (rc == 0 && s->watch.is_recursive) {

@@ -18,16 +18,9 @@ void file_watch_init(struct file_watch *w, const char *folder, const char *patte
         .pattern = memory_text(pattern == NULL ? "*" : pattern),
     };
     file_list_init(&w->list);
-    file_registry_init(&w->registry);
 }
 
-static void add_name(struct name_list *names, const char *name)
-{
-    names->items = memory_grow(names->items, (names->count + 1) * sizeof *names->items);
-    names->items[names->count++] = memory_text(name);
-}
-
-static bool has_name(const struct name_list *names, const char *name)
+static bool has_name(const struct texts *names, const char *name)
 {
     uint32_t i = 0;
     while (i < names->count && strcmp(names->items[i], name) != 0) {
@@ -36,19 +29,10 @@ static bool has_name(const struct name_list *names, const char *name)
     return i < names->count;
 }
 
-static void clear_names(struct name_list *names)
-{
-    for (uint32_t i = 0; i < names->count; i++) {
-        memory_free(names->items[i]);
-    }
-    memory_free(names->items);
-    *names = (struct name_list){0};
-}
-
 void file_watch_deinit(struct file_watch *w)
 {
-    clear_names(&w->new_names);
-    clear_names(&w->skipped_names);
+    texts_clear(&w->new_names);
+    texts_clear(&w->skipped_names);
     memory_free(w->folder);
     memory_free(w->pattern);
     folder_events_close(w->events);
@@ -141,7 +125,7 @@ bool file_watch_take_as_new(struct file_watch *w, const char *path)
 {
     const char *name = name_of(w, path);
     if (name != NULL) {
-        add_name(&w->new_names, name);
+        texts_add(&w->new_names, memory_text(name));
     }
     return name != NULL;
 }
@@ -257,7 +241,7 @@ static int skip(struct file_watch *w, struct known_file *f, const char *path)
     if (f != NULL) {
         file_registry_skip(&w->registry, f);
     } else if (name != NULL) {
-        add_name(&w->skipped_names, name);
+        texts_add(&w->skipped_names, memory_text(name));
     } else {
         return MILL_ENOENT;
     }
@@ -283,7 +267,7 @@ void file_watch_skip_chosen(struct file_watch *w)
             file_registry_skip(&w->registry, f);
         }
     }
-    clear_names(&w->skipped_names);
+    texts_clear(&w->skipped_names);
 }
 
 void file_add_overrides(struct file_watch *w, struct buffer *names)

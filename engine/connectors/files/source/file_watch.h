@@ -11,17 +11,13 @@
 
 #include "base/error.h"
 #include "base/overrides.h"
+#include "base/text.h"
 #include "connectors/files/source/file_registry.h"
 #include "connectors/files/source/own_files.h"
 #include "pipeline/flow/reasons.h"
 #include "pipeline/source/files/file_list.h"
 #include "pipeline/source/files/input_file.h"
 #include "pipeline/source/source_report.h"
-
-struct name_list {
-    char **items; /**< owned */
-    uint32_t count;
-};
 
 struct file_watch {
     char *folder;                /**< owned */
@@ -41,10 +37,10 @@ struct file_watch {
     struct file_list list;
     struct file_registry registry;
     struct reasons
-        *rejects;         /**< where files that are left out are counted; NULL: they are logged */
-    uint32_t operator_id; /**< the source's operator, for `rejects` */
-    struct name_list new_names;     /**< of file_watch_take_as_new */
-    struct name_list skipped_names; /**< of files that the next listing leaves out for good */
+        *rejects;           /**< where files that are left out are counted; NULL: they are logged */
+    uint32_t operator_id;   /**< the source's operator, for `rejects` */
+    struct texts new_names; /**< of file_watch_take_as_new */
+    struct texts skipped_names; /**< of files that the next listing leaves out for good */
     int64_t searched_ns; /**< the folder's time when files outside the pattern were last searched */
     struct folder_events *events; /**< NULL: the folder is listed at every poll */
     int64_t listed_us;            /**< elapsed time of the last listing... */

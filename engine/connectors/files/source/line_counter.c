@@ -44,15 +44,6 @@ void line_counter_begin(struct line_counter *c)
     c->reads = NULL;
 }
 
-uint64_t line_ends_count(const char *text, size_t size)
-{
-    uint64_t count = 0;
-    for (size_t i = 0; i < size; i++) {
-        count += text[i] == '\n';
-    }
-    return count;
-}
-
 /* Only a plain file can seek; a packed file is counted again from its start. */
 static struct place *find_place(struct line_counter *c, const struct source_block *block,
                                 uint64_t offset)
@@ -86,7 +77,7 @@ uint64_t line_counter_find(struct line_counter *c, const struct source_block *bl
             c->reads = NULL;
             return UINT64_MAX;
         }
-        p->lines += line_ends_count(c->text, size);
+        p->lines += slice_count((struct slice){c->text, size}, '\n');
         p->offset += size;
     }
     return p->lines;

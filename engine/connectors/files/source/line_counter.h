@@ -30,6 +30,3 @@ void line_counter_begin(struct line_counter *c);
  */
 uint64_t line_counter_find(struct line_counter *c, const struct source_block *block,
                            uint64_t offset);
-
-/** Line ends in a text. */
-uint64_t line_ends_count(const char *text, size_t size);

@@ -8,7 +8,6 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/min_max.h"
-#include "connectors/files/source/line_counter.h"
 #include "pipeline/source/files/text_stream.h"
 #include "pipeline/source/source.h"
 
@@ -58,7 +57,7 @@ static void count_on(const struct text *t, struct line_position *p, uint64_t end
     while (p->offset < end && got > 0) {
         size_t size = (size_t)min_u64(end - p->offset, STEP_BYTES);
         got = read_text(t, text, size, p->offset);
-        p->lines += line_ends_count(text, got);
+        p->lines += slice_count((struct slice){text, got}, '\n');
         p->offset += got;
     }
     memory_free(text);

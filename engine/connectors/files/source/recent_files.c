@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/search.h"
 #include "connectors/files/source/file_plan.h"
 #include "pipeline/state/meta.h"
 
@@ -19,15 +20,7 @@ void recent_files_deinit(struct recent_files *x)
 
 void recent_files_note(struct recent_files *x, uint32_t serial)
 {
-    uint32_t at = 0;
-    for (uint32_t end = x->count; at < end;) {
-        uint32_t middle = at + (end - at) / 2;
-        if (x->items[middle].serial < serial) {
-            at = middle + 1;
-        } else {
-            end = middle;
-        }
-    }
+    uint32_t at = SEARCH_COUNT(i, x->count, x->items[i].serial < serial);
     if (at == x->count || x->items[at].serial != serial) {
         x->items = memory_room(x->items, x->count, &x->capacity, sizeof *x->items);
         memmove(x->items + at + 1, x->items + at, (x->count++ - at) * sizeof *x->items);

@@ -1,6 +1,7 @@
 #include "pipeline/source/received/line_receiver.h"
 
 #include <string.h>
+#include <sys/queue.h>
 
 #include "base/buffer.h"
 #include "base/check.h"
@@ -21,8 +22,7 @@ enum state {
 };
 
 struct line_connection {
-    struct line_connection *next;
-    struct line_connection **link; /* the pointer to this connection in the list */
+    LIST_ENTRY(line_connection) in_all;
     uint64_t number;
     enum state state;
     struct buffer partial;   /* of a line that has not ended */
@@ -37,7 +37,7 @@ struct line_connection {
 
 struct line_receiver {
     struct receiver_log *log;
-    struct line_connection *connections;
+    LIST_HEAD(, line_connection) connections;
     uint64_t next_number;
     uint64_t unfinished;
     uint64_t unfinished_max;
@@ -66,7 +66,7 @@ void line_receiver_set_encoding(struct line_receiver *r, const char *encoding)
 
 void line_receiver_set_framing(struct line_receiver *r, struct framing framing)
 {
-    check(r->connections == NULL);
+    check(LIST_EMPTY(&r->connections));
     r->framing = framing;
     r->ends_last_line = r->ends_last_line && framing.kind == FRAME_NONE;
     buffer_init(&r->frames, RECEIVED_BYTES_MAX);
@@ -84,22 +84,14 @@ struct line_connection *line_receiver_begin(struct line_receiver *r)
     buffer_init(&c->partial, RECEIVED_BYTES_MAX + JOINED_BYTES_MAX);
     buffer_init(&c->converted, RECODER_GROWTH_MAX * LIMIT_RECEIVE_BYTES);
     c->recoder = recoder_create(r->encoding);
-    c->next = r->connections;
-    if (c->next != NULL) {
-        c->next->link = &c->next;
-    }
-    c->link = &r->connections;
-    r->connections = c;
+    LIST_INSERT_HEAD(&r->connections, c, in_all);
     return c;
 }
 
 static void forget(struct line_receiver *r, struct line_connection *c)
 {
     r->unfinished -= c->partial.size;
-    *c->link = c->next;
-    if (c->next != NULL) {
-        c->next->link = c->link;
-    }
+    LIST_REMOVE(c, in_all);
     buffer_deinit(&c->partial);
     buffer_deinit(&c->converted);
     recoder_destroy(c->recoder);
@@ -108,8 +100,8 @@ static void forget(struct line_receiver *r, struct line_connection *c)
 
 void line_receiver_destroy(struct line_receiver *r)
 {
-    while (r != NULL && r->connections != NULL) {
-        forget(r, r->connections);
+    while (r != NULL && !LIST_EMPTY(&r->connections)) {
+        forget(r, LIST_FIRST(&r->connections));
     }
     if (r != NULL) {
         check(r->unfinished == 0);
@@ -203,8 +195,9 @@ static void begin_to_pass(struct line_receiver *r, struct line_connection *c)
 /* All unfinished lines together are too large: give up the longest one. */
 static int give_up_longest(struct line_receiver *r, struct error *e)
 {
-    struct line_connection *longest = r->connections;
-    for (struct line_connection *c = r->connections; c != NULL; c = c->next) {
+    struct line_connection *longest = LIST_FIRST(&r->connections);
+    for (struct line_connection *c = LIST_FIRST(&r->connections); c != NULL;
+         c = LIST_NEXT(c, in_all)) {
         if (c->partial.size > longest->partial.size) {
             longest = c;
         }
@@ -416,8 +409,8 @@ int line_receiver_break(struct line_receiver *r, struct error *e)
 {
     r->ends_last_line = false;
     int rc = 0;
-    while (r->connections != NULL && rc == 0) {
-        rc = line_receiver_end(r, r->connections, e);
+    while (!LIST_EMPTY(&r->connections) && rc == 0) {
+        rc = line_receiver_end(r, LIST_FIRST(&r->connections), e);
     }
     return rc;
 }
@@ -445,7 +438,8 @@ int line_receiver_save(struct line_receiver *r, struct error *e)
 {
     uint64_t oldest = UINT64_MAX;
     int rc = 0;
-    for (struct line_connection *c = r->connections; c != NULL && rc == 0; c = c->next) {
+    for (struct line_connection *c = LIST_FIRST(&r->connections); c != NULL && rc == 0;
+         c = LIST_NEXT(c, in_all)) {
         /* Note a long line again, so that it does not keep old log files. */
         if (c->saved > 0 && c->saved_at < receiver_log_file_start(r->log)) {
             c->saved = 0;

@@ -19,8 +19,8 @@ struct fixture {
 static int begin(void **state)
 {
     struct fixture *f = memory_zero(1, sizeof *f);
-    file_registry_init(&f->registry);
-    file_plan_init(&f->plan);
+    f->registry = (struct file_registry){0};
+    f->plan = (struct file_plan){0};
     *state = f;
     return 0;
 }

@@ -24,7 +24,7 @@ struct fixture {
 static int begin(void **state)
 {
     struct fixture *f = memory_zero(1, sizeof *f);
-    file_registry_init(&f->registry);
+    f->registry = (struct file_registry){0};
     f->when = (struct file_moment){.now_ms = DAY_MS, .elapsed_us = 1, .still_ms = 1000};
     f->list.files = f->files;
     f->store = store_create_memory();
@@ -102,7 +102,7 @@ static void commit(struct fixture *f)
 static void restart(struct fixture *f)
 {
     file_registry_deinit(&f->registry);
-    file_registry_init(&f->registry);
+    f->registry = (struct file_registry){0};
     assert_int_equal(file_registry_load(&f->registry, SOURCE, f->store, NULL), 0);
 }
 
@@ -647,7 +647,7 @@ static void sources_do_not_see_each_other(void **state)
     commit(f);
     struct file_registry other;
     for (uint16_t source = SOURCE - 1; source <= SOURCE + 1; source += 2) {
-        file_registry_init(&other);
+        other = (struct file_registry){0};
         assert_int_equal(file_registry_load(&other, source, f->store, NULL), 0);
         assert_int_equal(other.count, 0);
         assert_false(other.source.was_polled);
@@ -674,7 +674,7 @@ static void a_damaged_record_is_refused_by_its_key(void **state)
     store_value(f, &key, "\x01\x02", 2);
     struct file_registry other;
     struct error e = {0};
-    file_registry_init(&other);
+    other = (struct file_registry){0};
     assert_int_equal(file_registry_load(&other, SOURCE, f->store, &e), MILL_ECORRUPT);
     assert_non_null(strstr(e.message, "f/4/0"));
     file_registry_deinit(&other);
@@ -695,7 +695,7 @@ static void a_file_beyond_the_last_number_is_damage(void **state)
     buffer_deinit(&value);
     struct file_registry other;
     struct error e = {0};
-    file_registry_init(&other);
+    other = (struct file_registry){0};
     assert_int_equal(file_registry_load(&other, SOURCE, f->store, &e), MILL_ECORRUPT);
     assert_non_null(strstr(e.message, "f/4/0"));
     file_registry_deinit(&other);

@@ -69,7 +69,7 @@ static void lines_are_counted_wherever_a_block_begins(void **state)
             line_counter_begin(w->counter);
         }
         assert_int_equal(line_counter_find(w->counter, &block, offset),
-                         line_ends_count(w->text[n], offset));
+                         slice_count((struct slice){w->text[n], offset}, '\n'));
     }
 }
 
