@@ -220,12 +220,11 @@ static void settle(const struct question *q, bool has_ended)
 
 static int run_statement(struct database *d, struct question *q, struct error *e)
 {
-    struct texts arrays = {0};
+    OWNED_TEXTS arrays = {0};
     for (uint32_t i = 0; i < d->types.count; i++) {
         texts_add(&arrays, make_array(q, i));
     }
     int rc = postgres_read_pairs(d->connection, d->statement, &arrays, take_row, q, e);
-    texts_clear(&arrays);
     settle(q, rc == 0);
     return rc;
 }

@@ -52,23 +52,20 @@ static int run_with_rows(struct postgres *p, const struct own_statement *s, stru
     OWNED char *query = text_format(
         "WITH q AS (%s\n) SELECT replace(row_to_json(q.*)::text, chr(10), ' '), q.* FROM q",
         s->text);
-    struct texts parameters = {0};
+    OWNED_TEXTS parameters = {0};
     for (uint32_t i = 0; i < s->count; i++) {
         texts_add(&parameters, memory_text(s->texts[i]));
     }
-    int rc = postgres_read_typed(p, query, &parameters, add_json_line, lines, e);
-    texts_clear(&parameters);
-    return rc;
+    return postgres_read_typed(p, query, &parameters, add_json_line, lines, e);
 }
 
 static int run_without_rows(struct postgres *p, const struct own_statement *s, struct error *e)
 {
-    struct texts values = {0};
+    OWNED_TEXTS values = {0};
     int rc = postgres_run(p, s->text, s->texts, s->count, &values, e);
     if (rc == 0 && values.count > 0) {
         rc = error_set(e, MILL_EINVAL, "only the rows of SELECT, VALUES and RETURNING can be read");
     }
-    texts_clear(&values);
     return rc;
 }
 

@@ -84,7 +84,7 @@ int program_end(struct program_end *p)
     }
     struct pollfd fds[ALL] = {
         {p->output, 0, 0}, {error_lines_fd(p->errors), POLLIN, 0}, {process.fd, POLLIN, 0}};
-    char *bytes = memory_alloc(LIMIT_RECEIVE_BYTES);
+    OWNED char *bytes = memory_alloc(LIMIT_RECEIVE_BYTES);
     if (p->asked_us == 0) {
         p->asked_us = clock_elapsed_us();
         program_signal(p->group, SIGTERM);
@@ -92,7 +92,6 @@ int program_end(struct program_end *p)
     wait_or_kill(p, &process, fds, bytes);
     program_signal(p->group, SIGKILL); /* kill stragglers before the group's id is reused */
     process_handle_close(&process);
-    memory_free(bytes);
     int status = 0;
     return p->process > 0 && waitpid(p->process, &status, WNOHANG) == p->process ? status : -1;
 }

@@ -104,7 +104,7 @@ static char *path_of(const struct program_start *p)
 /* @return 0, or an errno */
 static int spawn(struct program_start *p, const char *path, int pipes[PIPES][2])
 {
-    struct texts arguments = {NULL, 0};
+    OWNED_TEXTS arguments = {NULL, 0};
     texts_add(&arguments, memory_text("tidemill"));
     texts_add(&arguments, memory_text(EXEC_PROGRAM_OPTION));
     texts_add(&arguments, text_format("%d", (int)getpid()));
@@ -123,9 +123,7 @@ static int spawn(struct program_start *p, const char *path, int pipes[PIPES][2])
         .ended = p->ended,
         .context = p->context,
     };
-    int rc = process_start(p->loop, &options, &p->process);
-    texts_clear(&arguments);
-    return rc;
+    return process_start(p->loop, &options, &p->process);
 }
 
 /* Waits some milliseconds, until the child has executed the program. @return 0, or an errno */
@@ -146,7 +144,7 @@ int program_start(struct program_start *p, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    char *path = path_of(p);
+    OWNED char *path = path_of(p);
     int failed = spawn(p, path, pipes);
     close_all(pipes, 1);
     if (failed == 0) {
@@ -165,6 +163,5 @@ int program_start(struct program_start *p, struct error *e)
         p->output = pipes[OUTPUT][0];
         p->errors = pipes[ERRORS][0];
     }
-    memory_free(path);
     return rc;
 }

@@ -168,7 +168,7 @@ static int switch_to_wal(struct sqlite *s, struct error *e)
 int sqlite_open(struct sqlite **result, const struct settings *settings,
                 const atomic_bool *is_stopped, struct error *e)
 {
-    struct texts pages = {0};
+    OWNED_TEXTS pages = {0};
     int rc = open_file(result, settings, is_stopped, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, e);
     rc = rc == 0 ? sqlite_check_version(lite.libversion_number(), e) : rc;
     rc = rc == 0 ? sqlite_run(*result, "PRAGMA synchronous = EXTRA", NULL, 0, NULL, e) : rc;
@@ -176,7 +176,6 @@ int sqlite_open(struct sqlite **result, const struct settings *settings,
     if (pages.count == 1 && strcmp(pages.items[0], "0") == 0) { /* readers need not wait for us */
         rc = switch_to_wal(*result, e);
     }
-    texts_clear(&pages);
     return rc;
 }
 

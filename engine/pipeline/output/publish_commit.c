@@ -114,7 +114,7 @@ static void forget_done(struct publisher *p, struct texts *paths)
 
 void publisher_committed(struct publisher *p)
 {
-    struct texts paths = {0};
+    OWNED_TEXTS paths = {0};
     remotes_committed(&p->remotes);
     if (p->env->sinks.shown_committed != NULL) {
         p->env->sinks.shown_committed(p->env->sinks.context);
@@ -123,7 +123,6 @@ void publisher_committed(struct publisher *p)
     for (uint32_t i = 0; i < paths.count; i++) {
         disk_remove(p->env->disk, paths.items[i], NULL);
     }
-    texts_clear(&paths);
     for (uint32_t i = 0; i < p->lane_count; i++) {
         struct lane *l = p->lanes[i];
         if (l->drops_oldest && (l->said_dropped_us == 0 ||

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/lock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -16,10 +17,8 @@
 
 struct row_totals row_counts_read(struct row_counts *c)
 {
-    pthread_mutex_lock(&c->lock);
-    struct row_totals totals = c->totals;
-    pthread_mutex_unlock(&c->lock);
-    return totals;
+    LOCKED(&c->lock);
+    return c->totals;
 }
 
 void row_counts_report(struct row_counts *c, const struct graph_output *g)

@@ -40,10 +40,8 @@ static bool is_settled(const struct copies *c, const struct known_file *copy)
 static const struct file_sample *take_sample(struct copies *c, const struct known_file *f)
 {
     struct listed_file listed = {.name = f->name, .identity = f->identity};
-    char *path = file_watch_path(c->w, f);
-    const struct file_sample *sample = file_sampler_take(c->sampler, path, &listed);
-    memory_free(path);
-    return sample;
+    OWNED char *path = file_watch_path(c->w, f);
+    return file_sampler_take(c->sampler, path, &listed);
 }
 
 /* A log that was found together with its copy has no head yet. */
@@ -87,7 +85,7 @@ static bool is_equal(const struct copies *c, struct known_file *copy, const stru
     if (is_packed && !copy->is_still && !c->w->once) {
         return true;
     }
-    char *path = file_watch_path(c->w, f);
+    OWNED char *path = file_watch_path(c->w, f);
     struct input_file log = {
         .fd = file_open(path),
         .size = f->size,
@@ -96,7 +94,6 @@ static bool is_equal(const struct copies *c, struct known_file *copy, const stru
         .head_size = f->head.size <= f->size ? f->head.size : 0,
         .head_hash = f->head.hash,
     };
-    memory_free(path);
     if (log.fd < 0) {
         return true; /* the next listing will find out */
     }
@@ -170,13 +167,12 @@ static void set_original(struct copies *c, struct known_file *copy, const struct
     if (copy->copy_of == copy_of) {
         return;
     }
-    char *path = file_watch_path(c->w, copy);
+    OWNED char *path = file_watch_path(c->w, copy);
     if (f == NULL) {
         log_info("%s is not a copy of another file any more: it is read from its start", path);
     } else if (c->w->once) {
         log_info("%s is a copy of %s: it is not read; --reread %s reads it", path, f->name, path);
     }
-    memory_free(path);
     copy->copy_of = copy_of;
     copy->is_dirty = true;
 }

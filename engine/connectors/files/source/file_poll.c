@@ -89,13 +89,12 @@ static void sleep_until(int64_t elapsed_us)
 static void stat_again(const struct file_watch *w, struct known_file *f)
 {
     struct listed_file now;
-    char *path = file_watch_path(w, f);
+    OWNED char *path = file_watch_path(w, f);
     f->is_still = file_stat(path, &now) == 0 && file_identity_equal(&now.identity, &f->identity) &&
                   now.size == f->size && now.mtime_ns == f->mtime_ns;
     if (!f->is_still && (f->flags & FILE_PACKED) != 0) {
         log_info("%s is still being written: it is left to the next run", path);
     }
-    memory_free(path);
 }
 
 static void wait_for_last_lines(struct file_watch *w, int64_t listed_us)

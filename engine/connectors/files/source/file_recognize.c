@@ -191,14 +191,13 @@ static void recognize(struct recognizer *c, uint32_t i)
         return;
     }
     struct file_relative found[FILE_RELATIVES_MAX];
-    char *path = text_path(c->w->folder, listed->name);
+    OWNED char *path = text_path(c->w->folder, listed->name);
     const struct file_sample *sample = file_sampler_take(c->sampler, path, listed);
     if (sample != NULL) {
         uint32_t count = file_index_find(&c->index, listed, &sample->content, found);
         (void)(compare_with(c, found, count, i, sample, true) ||
                compare_with(c, found, count, i, sample, false));
     }
-    memory_free(path);
 }
 
 /* A log that is still unread shows no sign that it was copied and truncated. It is retired, and so
@@ -226,15 +225,14 @@ static void say_what_was_assumed(const struct recognizer *c)
         return;
     }
     const struct known_file *f = &c->registry->files[c->first];
-    char *path = file_watch_path(c->w, f);
-    char *others = c->assumed == 1 ? memory_text("")
-                                   : text_format(" (and %" PRIu32 " more files)", c->assumed - 1);
+    OWNED char *path = file_watch_path(c->w, f);
+    OWNED char *others = c->assumed == 1
+                             ? memory_text("")
+                             : text_format(" (and %" PRIu32 " more files)", c->assumed - 1);
     log_warn(
         "%s%s is another file now, but begins with the %" PRIu64
         " bytes already read: reading continues from there; --reread %s reads it from its start",
         path, others, f->offset, path);
-    memory_free(others);
-    memory_free(path);
 }
 
 /* An empty folder may just be unmounted, so its files are not reported as lost. */
@@ -247,10 +245,9 @@ static void say_what_is_lost(struct file_watch *w)
         uint64_t size = f->size > 0 ? f->size : f->emptied;
         bool is_new = (f->flags & (FILE_MISSED | FILE_NEVER)) == 0;
         if (!f->is_listed && is_new && f->copy_of == 0 && size > read && f->head.size > 0) {
-            char *path = file_watch_path(w, f);
+            OWNED char *path = file_watch_path(w, f);
             file_watch_say(w, path, "%s %s, and %" PRIu64 " bytes of it were not read", path,
                            f->is_cut ? "was rewritten" : "is gone", size - read);
-            memory_free(path);
         }
     }
 }

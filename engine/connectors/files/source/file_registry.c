@@ -531,8 +531,7 @@ static struct known_file *touched(const struct file_registry *r, uint32_t i)
 
 void file_registry_commit_into(struct file_registry *r, uint16_t source, struct store_batch *batch)
 {
-    struct buffer value;
-    buffer_init(&value, FILE_RECORD_BYTES_MAX);
+    OWNED_BUFFER value = {.max = FILE_RECORD_BYTES_MAX};
     if (r->is_source_dirty || r->has_lost) {
         struct store_key key = file_record_source_key(source);
         file_source_record_encode(&r->source, &value);
@@ -552,7 +551,6 @@ void file_registry_commit_into(struct file_registry *r, uint16_t source, struct 
             put(batch, &key, &value);
         }
     }
-    buffer_deinit(&value);
 }
 
 void file_registry_committed(struct file_registry *r)

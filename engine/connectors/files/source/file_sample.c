@@ -119,7 +119,7 @@ size_t mill_file_text_head(const char *path, const char *encoding, char *into, s
 uint64_t file_sampler_tail(struct file_sampler *s, uint64_t offset)
 {
     size_t size = file_tail_size(offset);
-    char *text = memory_alloc(LIMIT_CHUNK_BYTES);
+    OWNED char *text = memory_alloc(LIMIT_CHUNK_BYTES);
     size_t got = 1;
     int rc = 0;
     text_stream_begin(&s->stream, &s->sample.file, 0);
@@ -129,7 +129,6 @@ uint64_t file_sampler_tail(struct file_sampler *s, uint64_t offset)
     }
     rc = rc == 0 ? text_stream_read(s->stream, text, size, &got) : rc;
     uint64_t tail = got == size && size > 0 ? file_tail_of(text, size) : 0;
-    memory_free(text);
     return rc == 0 || rc == MILL_ECORRUPT ? tail : 0;
 }
 

@@ -110,9 +110,8 @@ struct known_file *file_watch_find(struct file_watch *w, const char *path, struc
 {
     for (uint32_t i = w->registry.count; i > 0; i--) {
         struct known_file *f = &w->registry.files[i - 1];
-        char *own = file_watch_path(w, f);
+        OWNED char *own = file_watch_path(w, f);
         bool is_found = (f->flags & FILE_RETIRED) == 0 && strcmp(own, path) == 0;
-        memory_free(own);
         if (is_found) {
             return f;
         }
@@ -139,9 +138,8 @@ void file_watch_block(struct file_watch *w, struct known_file *f, const struct e
 {
     f->is_blocked = true;
     if (!f->was_warned) {
-        char *path = file_watch_path(w, f);
+        OWNED char *path = file_watch_path(w, f);
         file_watch_say(w, path, "%s; it is left out for now", why->message);
-        memory_free(path);
         f->was_warned = true;
     }
 }
@@ -149,10 +147,8 @@ void file_watch_block(struct file_watch *w, struct known_file *f, const struct e
 enum input_opening file_watch_open(const struct file_watch *w, struct known_file *f,
                                    const char *name, struct input_file **file, struct error *e)
 {
-    char *path = text_path(w->folder, name);
-    enum input_opening opening = input_file_open(path, f, &w->reading, file, e);
-    memory_free(path);
-    return opening;
+    OWNED char *path = text_path(w->folder, name);
+    return input_file_open(path, f, &w->reading, file, e);
 }
 
 bool file_watch_awaits_records(const struct file_watch *w, const struct known_file *f)
@@ -201,7 +197,7 @@ static bool is_open(const struct file_watch *w, struct known_file *f)
 {
     struct input_file *file = NULL;
     struct listed_file now;
-    char *path = file_watch_path(w, f);
+    OWNED char *path = file_watch_path(w, f);
     bool is_read = (f->flags & (FILE_NEVER | FILE_RETIRED)) == 0;
     enum input_opening opening =
         is_read ? input_file_open(path, f, &w->reading, &file, NULL) : INPUT_UNREADABLE;
@@ -209,7 +205,6 @@ static bool is_open(const struct file_watch *w, struct known_file *f)
     bool is_assumed =
         opening == INPUT_OPENED && ((f->flags & FILE_ASSUMED) != 0 || f->copy_of != 0);
     input_file_close(file);
-    memory_free(path);
     return opening == INPUT_SHRUNK || is_another || is_assumed;
 }
 
@@ -274,9 +269,8 @@ void file_add_overrides(struct file_watch *w, struct buffer *names)
 {
     for (uint32_t i = 0; i < w->registry.count; i++) {
         if (is_open(w, &w->registry.files[i])) {
-            char *path = file_watch_path(w, &w->registry.files[i]);
+            OWNED char *path = file_watch_path(w, &w->registry.files[i]);
             override_add_name(names, path);
-            memory_free(path);
         }
     }
 }

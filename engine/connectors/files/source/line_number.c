@@ -52,7 +52,7 @@ static struct line_position *find_place(struct line_numbers *n,
 
 static void count_on(const struct text *t, struct line_position *p, uint64_t end)
 {
-    char *text = memory_alloc(STEP_BYTES);
+    OWNED char *text = memory_alloc(STEP_BYTES);
     size_t got = 1;
     while (p->offset < end && got > 0) {
         size_t size = (size_t)min_u64(end - p->offset, STEP_BYTES);
@@ -60,7 +60,6 @@ static void count_on(const struct text *t, struct line_position *p, uint64_t end
         p->lines += slice_count((struct slice){text, got}, '\n');
         p->offset += got;
     }
-    memory_free(text);
 }
 
 static uint64_t find_line(struct line_numbers *n, const struct text *t,

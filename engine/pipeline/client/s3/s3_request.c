@@ -238,7 +238,7 @@ static int sign_and_send(struct s3 *c, struct exchange *x, struct error *why)
     OWNED char *path = s3_address_path(&c->address, r->key);
     OWNED char *query = sigv4_query(r->query);
     OWNED char *target = text_format("%s%s%s", path, *query != '\0' ? "?" : "", query);
-    struct texts headers = {NULL, 0};
+    OWNED_TEXTS headers = {NULL, 0};
     texts_add(&headers, text_format("host:%s", c->address.host));
     for (const struct sigv4_pair *h = r->headers; h != NULL && h->name != NULL; h++) {
         if (h->value != NULL && *h->value != '\0') {
@@ -273,7 +273,6 @@ static int sign_and_send(struct s3 *c, struct exchange *x, struct error *why)
                                          .keeps_dots = true,
                                          .is_sent_once = r->is_sent_once};
     int rc = http_send(c->http, &request, &x->response, why);
-    texts_clear(&headers);
     return judge(c, x, rc, why);
 }
 

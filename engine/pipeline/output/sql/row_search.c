@@ -109,7 +109,7 @@ static int try_singly(struct search *s, uint64_t count, struct error *e)
     const struct row_writer *w = s->writer;
     uint64_t first = s->halving->done;
     OWNED int *codes = memory_zero(count, sizeof *codes);
-    struct texts reasons = {0};
+    OWNED_TEXTS reasons = {0};
     int rc = 0;
     for (uint64_t i = 0; rc == 0 && i < count; i++) {
         rc = w->queue(w->context, &s->row_batch->rows[first + i], e);
@@ -129,7 +129,6 @@ static int try_singly(struct search *s, uint64_t count, struct error *e)
             keep(s);
         }
     }
-    texts_clear(&reasons);
     return rc;
 }
 

@@ -307,12 +307,11 @@ int file_list_read(struct file_list *l, const char *folder, const char *pattern,
 void file_list_add_outside(struct file_list *l, const char *folder, const char *name)
 {
     struct listed_file file;
-    char *path = text_path(folder, name);
+    OWNED char *path = text_path(folder, name);
     if (file_stat(path, &file) == 0) {
         file.is_outside = true;
         file_list_add(l, &file, name);
     }
-    memory_free(path);
 }
 
 void file_list_search_outside(struct file_list *l, const char *folder, const char *sub,

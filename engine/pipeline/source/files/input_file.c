@@ -72,12 +72,10 @@ static bool is_tail_equal(const struct input_file *file, const struct known_file
 /* If the head has no line feed, more text is needed to tell how lines end. */
 static struct file_format detect_with_more(const struct input_file *file)
 {
-    char *text = memory_alloc(FILE_FORMAT_BYTES);
+    OWNED char *text = memory_alloc(FILE_FORMAT_BYTES);
     size_t size = 0;
     int rc = file_read(file->fd, text, FILE_FORMAT_BYTES, 0, &size);
-    struct file_format format = file_format_find(text, rc == 0 ? size : 0, &file->reading);
-    memory_free(text);
-    return format;
+    return file_format_find(text, rc == 0 ? size : 0, &file->reading);
 }
 
 /* After a crash, a file may have its size and name but not its bytes. */
@@ -205,12 +203,10 @@ bool input_file_is_stream(const struct input_file *file, uint64_t size,
         return graph_is_stream(graph, (struct slice){NULL, 0});
     }
     size_t head_size = (size_t)min_u64(size, graph->format->head_bytes);
-    char *head = memory_alloc(head_size);
+    OWNED char *head = memory_alloc(head_size);
     size_t got = 0;
     int rc = file_read(file->fd, head, head_size, 0, &got); /* the reader reports a failure */
-    bool result = rc == 0 && graph_is_stream(graph, (struct slice){head, got});
-    memory_free(head);
-    return result;
+    return rc == 0 && graph_is_stream(graph, (struct slice){head, got});
 }
 
 /* Searches backward for a line end, down to `from`, and skips the last `passed` line ends.

@@ -209,7 +209,7 @@ static size_t end_lines(struct text_stream *s, char *text, size_t size)
 static bool has_old_line_ends(struct text_stream *s)
 {
     static const struct file_reading utf8 = {NULL, false};
-    char *text = memory_alloc(FILE_FORMAT_BYTES);
+    OWNED char *text = memory_alloc(FILE_FORMAT_BYTES);
     size_t got = 0;
     size_t next = s->next;
     size_t left = s->left;
@@ -217,9 +217,7 @@ static bool has_old_line_ends(struct text_stream *s)
     s->next = next;
     s->left = left;
     (void)iconv(s->iconv, NULL, NULL, NULL, NULL);
-    bool is_old = file_format_find(text, got, &utf8).kind == FILE_OLD_MAC;
-    memory_free(text);
-    return is_old;
+    return file_format_find(text, got, &utf8).kind == FILE_OLD_MAC;
 }
 
 /* --- a file --- */

@@ -72,10 +72,8 @@ static struct receiver_file *last_file(const struct receiver_log *l)
 /* Returns the last file. Only the writer adds files, so for the writer it stays the last. */
 static struct receiver_file *writers_file(struct receiver_log *l)
 {
-    pthread_mutex_lock(&l->lock);
-    struct receiver_file *g = last_file(l);
-    pthread_mutex_unlock(&l->lock);
-    return g;
+    LOCKED(&l->lock);
+    return last_file(l);
 }
 
 static char *path_of(const struct receiver_log *l, const struct receiver_file *g)
@@ -205,26 +203,22 @@ void receiver_log_close(struct receiver_log *l)
 
 void receiver_log_limit(struct receiver_log *l, uint64_t bytes_max)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     l->bytes_max = bytes_max;
-    pthread_mutex_unlock(&l->lock);
 }
 
 static bool has_room(struct receiver_log *l, size_t size)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     uint64_t bytes = l->files.count == 0 ? 0 : l->end - l->files.items[0]->start;
-    bool has = bytes + RECEIVED_HEADER_BYTES + size <= l->bytes_max;
-    pthread_mutex_unlock(&l->lock);
-    return has;
+    return bytes + RECEIVED_HEADER_BYTES + size <= l->bytes_max;
 }
 
 static int open_file(struct receiver_log *l, struct receiver_file *g, enum disk_open_mode mode,
                      struct error *e)
 {
-    char *path = path_of(l, g);
+    OWNED char *path = path_of(l, g);
     int rc = disk_open(l->options.disk, path, mode, &g->file, e);
-    memory_free(path);
     g->is_open = rc == 0;
     return rc;
 }
@@ -276,7 +270,7 @@ static int encode(struct receiver_log *l, const struct received_record *r, const
 
 static void note_appended(struct receiver_log *l, const struct received_record *r)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     struct receiver_file *g = last_file(l);
     add_entry(l, l->end, l->text, l->end == g->start, l->text == l->whole_text);
     l->end += l->record.size;
@@ -287,7 +281,6 @@ static void note_appended(struct receiver_log *l, const struct received_record *
         buffer_clear(&l->bookmark);
         (void)!buffer_append(&l->bookmark, r->note.data, r->is_bookmark ? r->note.size : 0);
     }
-    pthread_mutex_unlock(&l->lock);
 }
 
 int receiver_log_append(struct receiver_log *l, struct received_record *r, const void *bytes,
@@ -333,14 +326,13 @@ struct slice receiver_log_bookmark(const struct receiver_log *l)
 /* This also syncs what was written through another handle. */
 static int sync_file(struct receiver_log *l, const struct receiver_file *g, struct error *e)
 {
-    char *path = path_of(l, g);
+    OWNED char *path = path_of(l, g);
     struct disk_file file;
     int rc = disk_open(l->options.disk, path, DISK_UPDATE, &file, e);
     if (rc == 0) {
         rc = disk_sync(l->options.disk, &file, e);
         disk_close(l->options.disk, &file);
     }
-    memory_free(path);
     return rc;
 }
 
@@ -349,25 +341,23 @@ static int sync_file(struct receiver_log *l, const struct receiver_file *g, stru
 static bool next_unsynced(struct receiver_log *l, uint64_t end, struct receiver_file *copy)
 {
     bool found = false;
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     for (uint32_t i = 0; i < l->files.count && !found; i++) {
         const struct receiver_file *g = l->files.items[i];
         found = g->start < end && g->synced < (g->end < end ? g->end : end);
         *copy = (struct receiver_file){.start = g->start, .end = g->end, .text = g->text};
     }
-    pthread_mutex_unlock(&l->lock);
     return found;
 }
 
 static void note_synced(struct receiver_log *l, const struct receiver_file *copy)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     struct receiver_file *g = receiver_files_at(&l->files, copy->start);
     g->synced = copy->end;
     if (g != last_file(l)) {
         close_file(l, g); /* the writer does not need it any more */
     }
-    pthread_mutex_unlock(&l->lock);
 }
 
 static int sync_all(struct receiver_log *l, struct error *e)
@@ -410,7 +400,7 @@ int receiver_log_sync(struct receiver_log *l, struct error *e)
 
 static void forget_first(struct receiver_log *l)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     close_file(l, l->files.items[0]);
     receiver_files_drop_first(&l->files);
     uint64_t start = l->files.items[0]->start;
@@ -420,18 +410,16 @@ static void forget_first(struct receiver_log *l)
     }
     l->index_count -= gone;
     memmove(l->index, l->index + gone, l->index_count * sizeof *l->index);
-    pthread_mutex_unlock(&l->lock);
 }
 
 /* @return false: the first file is still needed */
 static bool is_first_done(struct receiver_log *l, uint64_t text, char **path)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     bool is_done = l->files.count > 1 && l->files.items[1]->text <= text &&
                    l->files.items[1]->start <= l->keep &&
                    l->files.items[1]->start + (l->bookmark.size > 0) <= l->synced;
     *path = is_done ? path_of(l, l->files.items[0]) : NULL;
-    pthread_mutex_unlock(&l->lock);
     return is_done;
 }
 
@@ -480,17 +468,14 @@ int receiver_log_release(struct receiver_log *l, uint64_t text, struct error *e)
 
 static uint64_t read_locked(struct receiver_log *l, const uint64_t *field)
 {
-    pthread_mutex_lock(&l->lock);
-    uint64_t value = *field;
-    pthread_mutex_unlock(&l->lock);
-    return value;
+    LOCKED(&l->lock);
+    return *field;
 }
 
 void receiver_log_keep(struct receiver_log *l, uint64_t at)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     l->keep = at;
-    pthread_mutex_unlock(&l->lock);
 }
 
 uint64_t receiver_log_synced(struct receiver_log *l)
@@ -510,10 +495,8 @@ uint64_t receiver_log_text_end(struct receiver_log *l)
 
 uint64_t receiver_log_file_start(struct receiver_log *l)
 {
-    pthread_mutex_lock(&l->lock);
-    uint64_t start = l->files.count == 0 ? l->end : last_file(l)->start;
-    pthread_mutex_unlock(&l->lock);
-    return start;
+    LOCKED(&l->lock);
+    return l->files.count == 0 ? l->end : last_file(l)->start;
 }
 
 static struct receiver_position position_in(const struct receiver_file *g, uint64_t at)
@@ -541,7 +524,7 @@ uint64_t receiver_log_border(struct receiver_log *l, uint64_t text)
 struct receiver_position receiver_log_find(struct receiver_log *l, uint64_t text)
 {
     struct receiver_position place = {0};
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     uint32_t low = count_entries(l, text);
     if (low > 0) {
         uint64_t at = l->index[low - 1].at;
@@ -549,14 +532,13 @@ struct receiver_position receiver_log_find(struct receiver_log *l, uint64_t text
     } else if (l->files.count > 0) {
         place = position_in(l->files.items[0], l->files.items[0]->start);
     }
-    pthread_mutex_unlock(&l->lock);
     return place;
 }
 
 bool receiver_log_next(struct receiver_log *l, struct receiver_position *place)
 {
     bool found = false;
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     for (uint32_t i = 0; i < l->files.count && !found; i++) {
         const struct receiver_file *g = l->files.items[i];
         found = g->start > place->start;
@@ -564,7 +546,6 @@ bool receiver_log_next(struct receiver_log *l, struct receiver_position *place)
             *place = position_in(g, g->start);
         }
     }
-    pthread_mutex_unlock(&l->lock);
     return found;
 }
 

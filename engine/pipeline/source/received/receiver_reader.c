@@ -119,10 +119,9 @@ static struct source_done done(struct source_reader *base)
 static int open_file(struct receiver_reader *r, struct error *e)
 {
     close_file(r);
-    char *path =
+    OWNED char *path =
         receiver_file_path(receiver_log_options_of(r->log)->folder, r->place.start, r->place.text);
     int rc = disk_open(r->walk.disk, path, DISK_READ, &r->file, e);
-    memory_free(path);
     r->is_open = rc == 0;
     if (rc == 0) {
         received_walk_begin(&r->walk, &r->file, r->place.start, r->place.at, r->place.limit);

@@ -147,10 +147,8 @@ static void note_partial(struct receiver_scan *s, const struct received_record *
 static int remove_file(const struct receiver_log_options *o, const struct receiver_file *g,
                        struct error *e)
 {
-    char *path = receiver_file_path(o->folder, g->start, g->text);
-    int rc = o->is_only_read ? 0 : disk_remove(o->disk, path, e);
-    memory_free(path);
-    return rc;
+    OWNED char *path = receiver_file_path(o->folder, g->start, g->text);
+    return o->is_only_read ? 0 : disk_remove(o->disk, path, e);
 }
 
 /* After a power cut, some deleted files may be back. Removes those that a gap separates from the
@@ -207,7 +205,7 @@ static int cut(struct receiver_scan *s, const struct receiver_log_options *o, ui
     if (rc == 0 && last->end > at) {
         torn += last->end - at;
         is_changed = true;
-        char *path = receiver_file_path(o->folder, last->start, last->text);
+        OWNED char *path = receiver_file_path(o->folder, last->start, last->text);
         struct disk_file file;
         rc = disk_open(o->disk, path, DISK_UPDATE, &file, e);
         if (rc == 0) {
@@ -215,7 +213,6 @@ static int cut(struct receiver_scan *s, const struct receiver_log_options *o, ui
             rc = rc == 0 ? disk_sync(o->disk, &file, e) : rc;
             disk_close(o->disk, &file);
         }
-        memory_free(path);
         last->end = at;
     }
     if (is_changed && rc == 0) { /* sync before anything is appended */
@@ -263,10 +260,9 @@ static int judge(struct receiver_scan *s, const struct receiver_log_options *o, 
 static int scan_file(struct receiver_scan *s, const struct receiver_log_options *o,
                      struct received_walk *w, const struct receiver_file *g, struct error *e)
 {
-    char *path = receiver_file_path(o->folder, g->start, g->text);
+    OWNED char *path = receiver_file_path(o->folder, g->start, g->text);
     struct disk_file file;
     int rc = disk_open(o->disk, path, DISK_READ, &file, e);
-    memory_free(path);
     if (rc != 0) {
         return rc;
     }

@@ -422,7 +422,7 @@ int receiver_source_count(const struct receiver_log_options *log, uint16_t store
 
 static int open_log(struct receiver_source *s, const struct source_options *o, struct error *e)
 {
-    char *folder = text_format("%s/%u", o->received, o->store_id);
+    OWNED char *folder = text_format("%s/%u", o->received, o->store_id);
     struct receiver_log_options log = {
         .disk = o->disk,
         .folder = folder,
@@ -432,9 +432,7 @@ static int open_log(struct receiver_source *s, const struct source_options *o, s
         .bytes_max = o->received_max,
         .committed = s->committed,
     };
-    int rc = receiver_log_open(&log, &s->log, e);
-    memory_free(folder);
-    return rc;
+    return receiver_log_open(&log, &s->log, e);
 }
 
 static int open_source(struct source *base, const struct source_options *o, struct error *e)
