@@ -44,8 +44,8 @@ struct http_transfer {
 /** Fill `http_curl`, the first time. @return as library_load */
 int http_transfer_load(struct error *e);
 
-/** Set the options of `easy`. The caller has set `easy`, `request` and `response`, and frees
- *  `headers` in any case. @return as http_send */
+/** Set the options of `easy`, and empty `response`. The caller has set `easy`, `request` and
+ *  `response`, and frees `headers` in any case. @return as http_send */
 int http_transfer_prepare(struct http_transfer *t, const struct http_server *server,
                           struct error *e);
 
