@@ -1,7 +1,7 @@
 /* Goal: CSV of any bytes is read to its end, in every form that options give it; the form of a file
  * that was found stays the same when the file grows.
  * Input: a byte of options, then the text. */
-#include "formats/csv/csv_decoder.h"
+#include "engine/decoders.h"
 #include "formats/csv/csv_format.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"

@@ -2,7 +2,7 @@
  * border makes the same records from there on. The decoder of containers reads any row.
  * Input: one byte that chooses the format and record_begins, then the lines. */
 #include "base/hash.h"
-#include "formats/logs/container_decoder.h"
+#include "engine/decoders.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"
 #include "pipeline/format/lines/joiner.h"
@@ -77,8 +77,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (uint32_t lines = 1; text.size < size - 1 && lines < RECORDS_MAX; text.size++) {
         lines += text.data[text.size] == '\n';
     }
-    container_line_reader *readers[] = {NULL, container_line_read_cri, container_line_read_docker};
-    struct joiner_options options = {readers[data[0] % 3], NULL, 1000};
+    static const char *const names[] = {"text", "cri", "docker"};
+    const struct format_ops *format = format_named(names[data[0] % 3]);
+    struct joiner_options options = {format->read_container_line, NULL, 1000};
     struct error e = {0};
     if (options.container == NULL || data[0] % 2 == 0) {
         int rc = record_start_compile("[<n:number>]", &options.start, &e);
@@ -87,7 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_borders(&options, text);
     record_start_destroy(options.start);
     if (options.container != NULL) {
-        check_decoder(container_decoder_create(options.container), data + 1, size - 1);
+        check_decoder(format->create_decoder(&(struct format_options){0}), data + 1, size - 1);
     }
     return 0;
 }

@@ -1,8 +1,8 @@
 /* Goal: a text of JSON in any form is read to its end, and each of its records is JSON.
  * Input: a byte of options, then the text. Values that nobody reads are checked, too: otherwise
  * they may be spelled in any way. */
+#include "engine/decoders.h"
 #include "formats/json/json_cut.h"
-#include "formats/json/json_decoder.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"
 

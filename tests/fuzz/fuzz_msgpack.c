@@ -1,6 +1,6 @@
 /* Goal: a stream of msgpack of any bytes is read to its end, or to where it cannot be told apart.
  */
-#include "formats/msgpack/msgpack_decoder.h"
+#include "engine/decoders.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"
 #include "pipeline/format/decoder.h"

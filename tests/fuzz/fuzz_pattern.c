@@ -1,6 +1,6 @@
 /* Goal: any text is a pattern or is refused; lines of any bytes match one or say where they stop.
  * Input: the pattern in the first line, then the text. */
-#include "formats/logs/pattern_decoder.h"
+#include "engine/decoders.h"
 #include "fuzz/fuzz.h"
 #include "fuzz/reading.h"
 #include "pipeline/format/decoder.h"
@@ -16,7 +16,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check(e.message[0] != '\0');
         return 0;
     }
+    pattern_destroy(pattern);
     size_t rest = end == NULL ? size : first + 1;
-    check_decoder(pattern_decoder_create(pattern), data + rest, size - rest);
+    OWNED char *layout = memory_copy(data, first);
+    if (strlen(layout) == first) { /* the layout of a source is a C string */
+        check_decoder(pattern_decoder_create(layout), data + rest, size - rest);
+    }
     return 0;
 }

@@ -1,5 +1,12 @@
-#include "formats/csv/csv_decoder.h"
-
+/*
+ * The decoder of CSV (formats/csv/csv.h): it finds the form of each file
+ * (formats/csv/csv_format.h) and reads its columns by their names (formats/csv/csv_columns.h). All
+ * records of a file have as many fields as it has columns; empty fields after them do not count.
+ *
+ * A file that begins as W3C logs do (pipeline/format/w3c.h) has its names in the line "#Fields:";
+ * its rows have tabs or blanks between their fields when no separator was given, and "-" for no
+ * value.
+ */
 #include <string.h>
 
 #include "base/check.h"
@@ -7,6 +14,7 @@
 #include "formats/csv/csv_excel.h"
 #include "formats/csv/csv_format.h"
 #include "formats/csv/csv_head.h"
+#include "pipeline/format/format.h"
 #include "pipeline/format/named_decoder.h"
 
 #define OPEN_BYTES_MAX ((size_t)64 * KIB) /* how far a quoted field is followed over line ends */
@@ -227,18 +235,6 @@ static const char *split_watched(struct named_decoder *d, struct slice row,
         csv_empties_check(&c->empties, values);
     }
     return reason;
-}
-
-void csv_decoder_watch(struct decoder *d, struct slice tested)
-{
-    csv_empties_init(&of(d)->empties, &of(d)->columns, tested);
-    of(d)->base.split = split_watched;
-}
-
-void csv_decoder_null_empties(struct decoder *d)
-{
-    of(d)->is_empty_null = true;
-    of(d)->base.shows_nulls = true; /* so that an output keeps the columns and their order */
 }
 
 static void to_json(struct decoder *d, struct slice row, struct buffer *into)
@@ -489,7 +485,22 @@ static void note_first_bytes(struct csv_decoder *c, const struct column_names *n
     }
 }
 
-struct decoder *csv_decoder_create(const struct csv_options *options)
+/*
+ * With "null", an unquoted empty field is read as null. Unlike the option `null`, this leaves words
+ * such as NA, and the "-" of a W3C log, their meaning. Any other text is for csv_empties_init.
+ */
+static void prepare_empties(struct csv_decoder *c, struct slice prepared)
+{
+    if (slice_is(prepared, "null")) {
+        c->is_empty_null = true;
+        c->base.shows_nulls = true; /* so that an output keeps the columns and their order */
+    } else if (prepared.size > 0) {
+        csv_empties_init(&c->empties, &c->columns, prepared);
+        c->base.split = split_watched;
+    }
+}
+
+static struct decoder *create_decoder(const struct format_options *all)
 {
     static const struct decoder_ops lines = {.begin = begin,
                                              .head = take_head,
@@ -506,6 +517,7 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
                                                  .to_json = to_json,
                                                  .columns = list_columns,
                                                  .destroy = destroy};
+    const struct csv_options *options = &all->csv;
     struct csv_decoder *c = memory_zero(1, sizeof *c);
     c->base.base.ops = options->is_multiline ? &multiline : &lines;
     c->base.split = options->is_excel ? split_excel : split;
@@ -531,5 +543,20 @@ struct decoder *csv_decoder_create(const struct csv_options *options)
     c->least_refused = options->needs_reads ? 1 : 2;
     c->columns.wrong = c->names_in_header ? CSV_NO_HEADER : NULL;
     named_decoder_set_fields(&c->base, c->columns.fields, c->columns.count);
+    prepare_empties(c, all->prepared);
     return &c->base.base;
 }
+
+static bool is_stream(const struct format_options *options, struct slice head)
+{
+    (void)head;
+    return options->csv.is_multiline;
+}
+
+const struct format_ops format_csv = {
+    .name = "csv",
+    .number = 2,
+    .has_header = true,
+    .create_decoder = create_decoder,
+    .is_stream = is_stream,
+};

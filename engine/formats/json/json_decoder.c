@@ -1,5 +1,7 @@
-#include "formats/json/json_decoder.h"
-
+/*
+ * The decoder of JSON: a record is an object. Mostly each has a line of its own (NDJSON), which may
+ * also be a line of an array. Other texts are cut by json_cut.h (is_stream).
+ */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,7 +15,7 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/json/json_scan.h"
 #include "pipeline/data/words.h"
-#include "pipeline/format/decoder.h"
+#include "pipeline/format/format.h"
 #include "pipeline/format/json_line.h"
 
 #define KEPT_BYTES_MAX   MIB
@@ -369,7 +371,7 @@ static void destroy(struct decoder *d)
     memory_free(d);
 }
 
-struct decoder *json_decoder_create(bool is_strict)
+static struct decoder *create_decoder(const struct format_options *options)
 {
     static const struct decoder_ops ops = {.begin = begin,
                                            .cut = cut,
@@ -380,8 +382,40 @@ struct decoder *json_decoder_create(bool is_strict)
                                            .destroy = destroy};
     struct json_decoder *j = memory_zero(1, sizeof *j);
     j->base.ops = &ops;
+    j->base.decimals = (struct decimal_fields){options->csv.types, options->csv.type_count};
     j->walk = json_walk_create();
-    j->is_strict = is_strict;
+    j->is_strict = options->is_strict;
     buffer_init(&j->padded, PADDED_BYTES_MAX);
     return &j->base;
 }
+
+static bool is_stream(const struct format_options *options, struct slice head)
+{
+    (void)options;
+    return json_is_stream(head);
+}
+
+static enum line_form judge_line(struct slice line)
+{
+    if (line.size == 0 || line.data[0] != '{') {
+        return LINE_UNTOLD;
+    }
+    struct mill_slice row;
+    const char *end = line.data + line.size;
+    size_t used = line.size;
+    if (json_cut(line.data, &used, end, false, &row, 1) == 0) {
+        return LINE_BEGUN;
+    }
+    return json_skip_between(line.data + used, end) == end ? LINE_WHOLE : LINE_UNTOLD;
+}
+
+const struct format_ops format_json = {
+    .name = "json",
+    .number = 1,
+    .checks_utf8 = true,
+    .head_bytes = JSON_HEAD_BYTES,
+    .create_decoder = create_decoder,
+    .is_stream = is_stream,
+    .judge_line = judge_line,
+    .advise = json_advise,
+};

@@ -1,11 +1,16 @@
-#include "formats/logs/container_decoder.h"
-
+/*
+ * The decoder of the logs of containers. Its row is the lines of one record as they stand in the
+ * log (pipeline/format/lines/joiner.h). Time, stream and attrs come from the first line; the
+ * message is the text of all lines.
+ */
 #include <string.h>
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "formats/logs/container_line.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/format/format.h"
 
 enum line_field { LINE_TIME, LINE_STREAM, LINE_MESSAGE, LINE_ATTRS, LINE_PARTIAL, LINE_NONE };
 
@@ -136,7 +141,7 @@ static void destroy(struct decoder *decoder)
     memory_free(decoder);
 }
 
-struct decoder *container_decoder_create(container_line_reader *read_line)
+static struct decoder *create(container_line_reader *read_line)
 {
     static const struct decoder_ops ops = {
         .want = want, .read = read_row, .to_json = to_json, .destroy = destroy};
@@ -146,3 +151,29 @@ struct decoder *container_decoder_create(container_line_reader *read_line)
     buffer_init(&d->message, (size_t)2 * LIMIT_RECORD_BYTES_MAX);
     return &d->base;
 }
+
+static struct decoder *create_cri(const struct format_options *options)
+{
+    (void)options;
+    return create(container_line_read_cri);
+}
+
+static struct decoder *create_docker(const struct format_options *options)
+{
+    (void)options;
+    return create(container_line_read_docker);
+}
+
+const struct format_ops format_cri = {
+    .name = "cri",
+    .number = 8,
+    .create_decoder = create_cri,
+    .read_container_line = container_line_read_cri,
+};
+
+const struct format_ops format_docker = {
+    .name = "docker",
+    .number = 9,
+    .create_decoder = create_docker,
+    .read_container_line = container_line_read_docker,
+};

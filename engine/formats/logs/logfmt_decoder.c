@@ -1,11 +1,15 @@
-#include "formats/logs/logfmt_decoder.h"
-
+/*
+ * format = "logfmt" (formats/logs/logfmt.h). Values are strings, unless the script gives their key
+ * a type; a key that stands alone is true. As in JSON, the first of several pairs with one key
+ * counts. A line without any = is not a record.
+ */
 #include <stdio.h>
 
 #include "base/check.h"
 #include "base/limits.h"
 #include "formats/logs/logfmt.h"
 #include "pipeline/data/json/json_finite.h"
+#include "pipeline/format/format.h"
 
 #define SHOWN_BYTES 60 /* of a key or a value, in a reason */
 
@@ -142,12 +146,18 @@ static void destroy(struct decoder *d)
     memory_free(d);
 }
 
-struct decoder *logfmt_decoder_create(const struct csv_options *options)
+static struct decoder *create_decoder(const struct format_options *options)
 {
     static const struct decoder_ops ops = {
         .want = want, .read = read_row, .to_json = to_json, .destroy = destroy};
     struct logfmt_decoder *d = memory_zero(1, sizeof *d);
     d->base.ops = &ops;
-    d->options = options;
+    d->options = &options->csv;
     return &d->base;
 }
+
+const struct format_ops format_logfmt = {
+    .name = "logfmt",
+    .number = 6,
+    .create_decoder = create_decoder,
+};

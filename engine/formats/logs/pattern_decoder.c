@@ -1,10 +1,13 @@
-#include "formats/logs/pattern_decoder.h"
-
+/*
+ * The decoders of lines of a fixed form: a pattern of the script's
+ * (pipeline/format/lines/pattern.h), and access logs (formats/logs/access_log.h). For a line of
+ * another form, the error names the first byte that does not fit.
+ */
 #include <string.h>
 
 #include "base/check.h"
 #include "formats/logs/access_log.h"
-#include "pipeline/format/decoder.h"
+#include "pipeline/format/format.h"
 #include "pipeline/format/lines/pattern.h"
 #include "pipeline/format/named_decoder.h"
 #include "pipeline/format/w3c.h"
@@ -181,33 +184,24 @@ static struct pattern_decoder *create(const struct decoder_ops *ops)
     return p;
 }
 
-struct decoder *pattern_decoder_create(struct pattern *pattern)
+/* The layout was compiled when the script was loaded, so this cannot fail. */
+static struct decoder *create_pattern(const struct format_options *options)
 {
     static const struct decoder_ops ops = {.want = named_decoder_want,
                                            .read = named_decoder_read,
                                            .to_json = named_decoder_to_json,
                                            .destroy = destroy};
     struct pattern_decoder *p = create(&ops);
-    p->pattern = pattern;
+    int rc = pattern_compile(options->layout, strlen(options->layout), &p->pattern, NULL);
+    check(rc == 0);
+    pattern_set_format(p->pattern, &options->form);
+    if (options->joins_lines) {
+        pattern_keep_to_lines(p->pattern);
+    }
     p->base.split = split_by_pattern;
     uint32_t count = 0;
-    const struct field *fields = pattern_fields(pattern, &count);
+    const struct field *fields = pattern_fields(p->pattern, &count);
     named_decoder_set_fields(&p->base, fields, count);
-    return &p->base.base;
-}
-
-struct decoder *access_log_decoder_create(void)
-{
-    static const struct decoder_ops ops = {.begin = begin_access_log,
-                                           .want = named_decoder_want,
-                                           .read = named_decoder_read,
-                                           .to_json = named_decoder_to_json,
-                                           .destroy = destroy};
-    struct pattern_decoder *p = create(&ops);
-    p->base.split = split_access_log;
-    p->base.has_comments = true;
-    memset(p->balancer_places, -1, sizeof p->balancer_places);
-    named_decoder_set_fields(&p->base, access_log_fields(), ACCESS_LOG_FIELDS);
     return &p->base.base;
 }
 
@@ -225,9 +219,21 @@ static uint32_t add_balancer_fields(struct pattern_decoder *p, uint32_t count, b
     return count;
 }
 
-struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_options *extra)
+/*
+ * The option `extra` names the fields that a server adds. In place of its columns, `reads` may have
+ * "rest": that can be read, but whole records lack it.
+ */
+static struct decoder *create_access_log(const struct format_options *options)
 {
-    struct pattern_decoder *p = (struct pattern_decoder *)d;
+    static const struct decoder_ops ops = {.begin = begin_access_log,
+                                           .want = named_decoder_want,
+                                           .read = named_decoder_read,
+                                           .to_json = named_decoder_to_json,
+                                           .destroy = destroy};
+    const struct csv_options *extra = &options->csv;
+    struct pattern_decoder *p = create(&ops);
+    p->base.split = split_access_log;
+    p->base.has_comments = true;
     memcpy(p->fields, access_log_fields(), ACCESS_LOG_FIELDS * sizeof *p->fields);
     uint32_t count = ACCESS_LOG_FIELDS;
     for (uint32_t i = 0; i < extra->columns.count; i++) {
@@ -249,5 +255,17 @@ struct decoder *access_log_decoder_extend(struct decoder *d, const struct csv_op
     p->must_note_balancer = p->must_note_rest && !extra->has_balancer_fields;
     count = add_balancer_fields(p, count, extra->has_balancer_fields);
     named_decoder_set_fields(&p->base, p->fields, count);
-    return d;
+    return &p->base.base;
 }
+
+const struct format_ops format_pattern = {
+    .name = "pattern",
+    .number = 3,
+    .create_decoder = create_pattern,
+};
+
+const struct format_ops format_access_log = {
+    .name = "access_log",
+    .number = 4,
+    .create_decoder = create_access_log,
+};

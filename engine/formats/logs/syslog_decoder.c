@@ -1,10 +1,14 @@
-#include "formats/logs/syslog_decoder.h"
-
+/*
+ * format = "syslog": lines with the headers of formats/logs/syslog_header.h. A line that has
+ * neither a priority nor a time is not a record. Unlike a received message, a line gets no default
+ * for either.
+ */
 #include "base/check.h"
 #include "base/limits.h"
 #include "formats/logs/syslog_data.h"
 #include "formats/logs/syslog_header.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/format/format.h"
 
 enum {
     FACILITY,
@@ -165,15 +169,21 @@ static void destroy(struct decoder *d)
     memory_free(d);
 }
 
-struct decoder *syslog_decoder_create(const struct mill_time_form *form, bool expands_repeats)
+static struct decoder *create_decoder(const struct format_options *options)
 {
     static const struct decoder_ops ops = {
         .want = want, .read = read_row, .to_json = to_json, .destroy = destroy};
     struct syslog_decoder *d = memory_zero(1, sizeof *d);
     d->base.ops = &ops;
-    d->form = form;
-    d->must_note_repeats = !expands_repeats;
+    d->form = &options->form.time;
+    d->must_note_repeats = !options->expands_repeats;
     d->must_note_last = true;
     d->data.max = 7 * LIMIT_RECORD_BYTES_MAX;
     return &d->base;
 }
+
+const struct format_ops format_syslog = {
+    .name = "syslog",
+    .number = 7,
+    .create_decoder = create_decoder,
+};

@@ -1,5 +1,12 @@
-#include "formats/msgpack/msgpack_decoder.h"
-
+/*
+ * The decoder of msgpack: a stream of maps, one after the other. A record is a map; nested maps are
+ * views, arrays lists, binary data strings. NaN and infinities have no value, as in JSON.
+ *
+ * A value of another kind, with an extension or deeper than LIMIT_VALUE_DEPTH_MAX is a bad record,
+ * and the next value is read. After bytes that are not msgpack, or that claim more than a record
+ * may have (dd ff 00 00 00), the next record cannot be found. These bytes become the last record,
+ * which is bad.
+ */
 #include <math.h>
 #include <string.h>
 
@@ -8,7 +15,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/format/decoder.h"
+#include "pipeline/format/format.h"
 
 struct msgpack_decoder {
     struct decoder base; /* first */
@@ -47,9 +54,11 @@ static void want(struct decoder *d, const struct slice *names, uint32_t count)
 #define NO_MAPS    "not msgpack records: 100 values in a row are not maps; the rest is not read"
 #define STRAYS_MAX 100
 
+#define BROKEN_BYTES 4096 /* of a broken rest, which are kept as the last record */
+
 static void break_off(struct decoder *d, struct slice rest, struct mill_slice *row, bool is_short)
 {
-    size_t size = rest.size < MSGPACK_BROKEN_BYTES ? rest.size : MSGPACK_BROKEN_BYTES;
+    size_t size = rest.size < BROKEN_BYTES ? rest.size : BROKEN_BYTES;
     *row = (struct mill_slice){.ptr = rest.data, .len = (uint32_t)size};
     of(d)->broken_at = rest.data;
     bool is_cut = is_short && rest.size <= LIMIT_RECORD_BYTES_MAX;
@@ -217,7 +226,7 @@ static void destroy(struct decoder *d)
     memory_free(d);
 }
 
-struct decoder *msgpack_decoder_create(void)
+static struct decoder *create_decoder(const struct format_options *options)
 {
     static const struct decoder_ops ops = {.begin = begin,
                                            .cut = cut,
@@ -229,6 +238,22 @@ struct decoder *msgpack_decoder_create(void)
     struct msgpack_decoder *m = memory_zero(1, sizeof *m);
     m->base.ops = &ops;
     m->base.is_binary = true;
+    m->base.decimals = (struct decimal_fields){options->csv.types, options->csv.type_count};
     buffer_init(&m->json, 7 * LIMIT_RECORD_BYTES_MAX);
     return &m->base;
 }
+
+static bool is_stream(const struct format_options *options, struct slice head)
+{
+    (void)options;
+    (void)head;
+    return true;
+}
+
+const struct format_ops format_msgpack = {
+    .name = "msgpack",
+    .number = 5,
+    .is_binary = true,
+    .create_decoder = create_decoder,
+    .is_stream = is_stream,
+};

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "decoded.h"
-#include "formats/csv/csv_decoder.h"
+#include "decoders.h"
 #include "testing.h"
 
 static struct decoder *with_head(void)

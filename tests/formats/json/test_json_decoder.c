@@ -7,7 +7,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "formats/json/json_decoder.h"
+#include "decoders.h"
 #include "pipeline/format/decoder.h"
 #include "pipeline/format/records.h"
 #include "testing.h"

@@ -5,7 +5,7 @@
 
 #include "base/limits.h"
 #include "base/memory.h"
-#include "formats/json/json_decoder.h"
+#include "decoders.h"
 #include "formats/json/json_fixed_layout.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/format/records.h"

@@ -1,31 +1,28 @@
 /* Goal: lines of a form become records with typed fields; others say where they stop.
  * Method: texts and what they give. */
-#include <string.h>
 
 #include "decoded.h"
-#include "formats/logs/pattern_decoder.h"
+#include "decoders.h"
 #include "pipeline/format/decoder.h"
-#include "pipeline/format/lines/pattern.h"
 #include "testing.h"
 
-static struct decoder *decoder(const char *text)
+static struct decoder *access_log_decoder_create(void)
 {
-    struct pattern *p = NULL;
-    assert_int_equal(pattern_compile(text, strlen(text), &p, NULL), 0);
-    return pattern_decoder_create(p);
+    static const struct format_options none;
+    return decoder_named("access_log", &none);
 }
 
 static void a_line_becomes_a_record(void **state)
 {
     (void)state;
-    decodes_to(decoder("<a> = <n:number>"), "x = 1\ny = 2.5\r\n\nz = ", "a n x",
+    decodes_to(pattern_decoder_create("<a> = <n:number>"), "x = 1\ny = 2.5\r\n\nz = ", "a n x",
                "x|1|~\ny|2.5|~\nz|~|~\n");
 }
 
 static void a_line_that_does_not_match_says_where(void **state)
 {
     (void)state;
-    decodes_to(decoder("<a> = <n:number>"), "x = 1\nno\nx = y\n", "a",
+    decodes_to(pattern_decoder_create("<a> = <n:number>"), "x = 1\nno\nx = y\n", "a",
                "x\n! the pattern matches up to byte 0; after that there is no \" = \"\n"
                "! n: \"y\" is not a number\n");
 }

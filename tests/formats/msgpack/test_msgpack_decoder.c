@@ -6,7 +6,7 @@
 
 #include "base/limits.h"
 #include "decoded.h"
-#include "formats/msgpack/msgpack_decoder.h"
+#include "decoders.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/format/decoder.h"
 #include "testing.h"
@@ -146,7 +146,7 @@ static void of_what_is_not_read_a_part_is_kept(void **state)
     assert_int_equal(records_next(r, text, 0), sizeof bytes);
     assert_true(d->is_broken);
     assert_int_equal(r->fault_count, 1);
-    assert_int_equal(r->faults[0].row.size, MSGPACK_BROKEN_BYTES);
+    assert_int_equal(r->faults[0].row.size, 4096);
     records_begin(r, text, 0, 0);
     assert_false(d->is_broken);
     records_destroy(r);
