@@ -25,12 +25,6 @@ static struct column_names keep_names(struct csv_columns *c, const struct column
     return (struct column_names){copies, names->count};
 }
 
-static int32_t find(const struct field *fields, uint32_t count, struct slice name)
-{
-    int32_t same = field_find(fields, count, name);
-    return same >= 0 ? same : column_names_find(fields, count, name);
-}
-
 bool csv_columns_note_read(struct csv_columns *c, struct slice name)
 {
     for (uint32_t i = 0; i < c->read_count; i++) {
@@ -69,7 +63,7 @@ static struct slice spell(const struct csv_columns *c, struct slice name)
 
 static void set_type(const struct csv_columns *c, struct field *column)
 {
-    int32_t type = find(c->types, c->type_count, column->name);
+    int32_t type = column_names_find(c->types, c->type_count, column->name);
     if (type >= 0) {
         column->type = c->types[type].type;
         column->form = c->form;
@@ -117,7 +111,7 @@ static void number_columns(struct csv_columns *c)
 static const char *find_unknown_type(const struct csv_columns *c)
 {
     for (uint32_t t = 0; t < c->type_count; t++) {
-        if (find(c->fields, c->count, c->types[t].name) < 0) {
+        if (column_names_find(c->fields, c->count, c->types[t].name) < 0) {
             return c->types[t].name.data;
         }
     }
@@ -240,7 +234,7 @@ void csv_columns_order(struct csv_columns *c, const struct csv_field *values)
 
 static bool is_missing(const struct csv_columns *c, uint32_t read)
 {
-    return find(c->fields, c->count, c->reads[read]) < 0;
+    return column_names_find(c->fields, c->count, c->reads[read]) < 0;
 }
 
 uint32_t csv_columns_count_missing(const struct csv_columns *c)

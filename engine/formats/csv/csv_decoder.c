@@ -441,13 +441,13 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
 
 /* --- fields that are read --- */
 
-static void want(struct decoder *d, const struct slice *names, uint32_t count)
+static void want(struct decoder *d)
 {
     struct csv_decoder *c = of(d);
     uint32_t missing = csv_columns_count_missing(&c->columns);
-    named_decoder_want(d, names, count);
-    for (uint32_t i = 0; i < count; i++) {
-        (void)csv_columns_note_read(&c->columns, names[i]);
+    named_decoder_want(d);
+    for (uint32_t i = 0; i < d->name_count; i++) {
+        (void)csv_columns_note_read(&c->columns, d->names[i]);
     }
     if (csv_columns_count_missing(&c->columns) > missing && c->columns.wrong == NULL) {
         char text[DECODER_REFUSAL_BYTES / 2];

@@ -26,8 +26,7 @@ void csv_empties_place(struct csv_empties *e, const struct csv_columns *columns)
     e->placed = 0;
     for (uint32_t i = 0; i < e->count; i++) {
         struct csv_watch watch = e->watches[i];
-        int32_t place = field_find(columns->fields, columns->count, watch.name);
-        place = place >= 0 ? place : column_names_find(columns->fields, columns->count, watch.name);
+        int32_t place = column_names_find(columns->fields, columns->count, watch.name);
         if (place >= 0 && columns->fields[place].type == FIELD_STRING) {
             watch.place = (uint32_t)place;
             e->watches[i] = e->watches[e->placed];

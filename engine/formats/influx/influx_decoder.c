@@ -30,13 +30,13 @@ static struct influx_decoder *of(struct decoder *d)
     return (struct influx_decoder *)d;
 }
 
-static void want(struct decoder *d, const struct slice *names, uint32_t count)
+static void want(struct decoder *d)
 {
     static const char *const parts[PART_COUNT] = {"measurement", "tags", "fields", "time"};
     for (size_t part = 0; part < PART_COUNT; part++) {
         of(d)->columns[part] = -1;
-        for (uint32_t i = 0; i < count; i++) {
-            if (slice_is(names[i], parts[part])) {
+        for (uint32_t i = 0; i < d->name_count; i++) {
+            if (slice_is(d->names[i], parts[part])) {
                 of(d)->columns[part] = (int32_t)i;
             }
         }
@@ -147,7 +147,7 @@ static struct decoder *create_decoder(const struct format_options *options)
     d->doubts_times = options->prepared.data == NULL;
     buffer_init(&d->room, SIZE_MAX / 2);
     buffer_init(&d->padded, SIZE_MAX / 2);
-    want(&d->base, NULL, 0);
+    want(&d->base);
     return &d->base;
 }
 

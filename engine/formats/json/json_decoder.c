@@ -26,7 +26,6 @@
 struct json_decoder {
     struct decoder base; /* first */
     struct json_walk *walk;
-    uint32_t field_count;
     bool is_strict;
     struct slice tokens[LIMIT_FIELDS_MAX];
     struct buffer padded; /* a copy of a line that has too little padding after it */
@@ -75,10 +74,9 @@ static void begin(struct decoder *d, struct slice text, uint64_t offset)
     json_walk_begin(of(d)->walk, walked);
 }
 
-static void want(struct decoder *d, const struct slice *names, uint32_t count)
+static void want(struct decoder *d)
 {
-    of(d)->field_count = count;
-    json_walk_want(of(d)->walk, names, count);
+    json_walk_want(of(d)->walk, d->names, d->name_count);
 }
 
 /* Copy a row that is too near the end of readable memory, to give it padding. */
@@ -156,7 +154,7 @@ static void explain(struct decoder *d, struct slice row)
 static void note_list(struct decoder *d)
 {
     struct json_decoder *j = of(d);
-    for (uint32_t i = 0; i < j->field_count; i++) {
+    for (uint32_t i = 0; i < d->name_count; i++) {
         j->has_field = j->has_field || j->tokens[i].data != NULL;
     }
     if (text_starts_with(d->notice, ONE_RECORD)) {
@@ -211,11 +209,11 @@ static enum decoder_result read_record(struct decoder *d, struct slice row,
     if (d->reason != NULL || (j->is_strict && is_spelled_wrong(j, row))) {
         return DECODER_BAD;
     }
-    if (j->only.size > 0 && j->field_count > 0) {
+    if (j->only.size > 0 && d->name_count > 0) {
         note_list(d);
     }
     bool has_no_escape = is_plain(j, row);
-    for (uint32_t i = 0; i < j->field_count; i++) {
+    for (uint32_t i = 0; i < d->name_count; i++) {
         struct slice token = j->tokens[i];
         if (token.data != NULL) {
             token.data = finite.data != NULL ? token.data : row.data + (token.data - line.data);

@@ -20,7 +20,6 @@ struct container_decoder {
     struct decoder base; /* first */
     container_line_reader *read_line;
     enum line_field wanted[LIMIT_FIELDS_MAX];
-    uint32_t wanted_count;
 
     /* The current row. */
     struct container_line first;
@@ -43,14 +42,11 @@ static enum line_field field_of(struct slice name)
     return slice_is(name, "log") ? LINE_MESSAGE : LINE_NONE; /* as Docker calls it */
 }
 
-static void want(struct decoder *decoder, const struct slice *names, uint32_t count)
+static void want(struct decoder *d)
 {
-    struct container_decoder *d = of(decoder);
-    check(count <= LIMIT_FIELDS_MAX);
-    for (uint32_t i = 0; i < count; i++) {
-        d->wanted[i] = field_of(names[i]);
+    for (uint32_t i = 0; i < d->name_count; i++) {
+        of(d)->wanted[i] = field_of(d->names[i]);
     }
-    d->wanted_count = count;
 }
 
 /* @return NULL, or why the row is not a record */
@@ -110,7 +106,7 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
     if (decoder->reason != NULL) {
         return DECODER_BAD;
     }
-    for (uint32_t i = 0; i < d->wanted_count; i++) {
+    for (uint32_t i = 0; i < decoder->name_count; i++) {
         struct mill_cell cell = cell_of(d, d->wanted[i]);
         if (d->wanted[i] == LINE_MESSAGE && cell.len > 0) {
             cell.ptr = arena_copy(arena, cell.ptr, cell.len);

@@ -5,7 +5,6 @@
  */
 #include <stdio.h>
 
-#include "base/check.h"
 #include "base/limits.h"
 #include "formats/logs/logfmt.h"
 #include "pipeline/data/json/json_finite.h"
@@ -18,8 +17,6 @@ _Static_assert(LIMIT_FIELDS_MAX <= 64, "a bit for each wanted field");
 struct logfmt_decoder {
     struct decoder base; /* first */
     const struct csv_options *options;
-    struct slice names[LIMIT_FIELDS_MAX];
-    uint32_t name_count;
     char reason[256];
 };
 
@@ -31,13 +28,6 @@ static struct logfmt_decoder *of(struct decoder *d)
 static int shown(struct slice text)
 {
     return (int)(text.size < SHOWN_BYTES ? text.size : SHOWN_BYTES);
-}
-
-static void want(struct decoder *d, const struct slice *names, uint32_t count)
-{
-    check(count <= LIMIT_FIELDS_MAX);
-    memcpy(of(d)->names, names, count * sizeof *names);
-    of(d)->name_count = count;
 }
 
 static struct field field_of(const struct csv_options *o, struct slice key)
@@ -65,7 +55,7 @@ static const char *read_value(const struct field *field, const struct logfmt_pai
     return field_read(field, text, cell);
 }
 
-static int32_t find_name(const struct logfmt_decoder *d, struct slice key)
+static int32_t find_name(const struct decoder *d, struct slice key)
 {
     for (uint32_t i = 0; i < d->name_count; i++) {
         if (slice_equal(d->names[i], key)) {
@@ -90,7 +80,7 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
     for (; logfmt_take(&rest, &pair, &wrong); has_key = true) {
         struct field field = field_of(d->options, pair.key);
         struct mill_cell cell = {.kind = MILL_EMPTY};
-        int32_t i = find_name(d, pair.key);
+        int32_t i = find_name(decoder, pair.key);
         bool is_wanted = i >= 0 && (found >> i & 1) == 0;
         has_value = has_value || pair.value.data != NULL;
         if ((is_wanted || field.type != FIELD_STRING) &&
@@ -149,7 +139,7 @@ static void destroy(struct decoder *d)
 static struct decoder *create_decoder(const struct format_options *options)
 {
     static const struct decoder_ops ops = {
-        .want = want, .read = read_row, .to_json = to_json, .destroy = destroy};
+        .read = read_row, .to_json = to_json, .destroy = destroy};
     struct logfmt_decoder *d = memory_zero(1, sizeof *d);
     d->base.ops = &ops;
     d->options = &options->csv;

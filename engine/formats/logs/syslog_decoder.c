@@ -27,8 +27,7 @@ static const char *const field_names[COUNT] = {"facility", "severity", "level", 
 struct syslog_decoder {
     struct decoder base; /* first */
     const struct mill_time_form *form;
-    uint32_t places[LIMIT_FIELDS_MAX]; /* of the wanted names; COUNT: there is no such field */
-    uint32_t wanted_count;
+    uint32_t places[LIMIT_FIELDS_MAX];      /* of the wanted names; COUNT: there is no such field */
     bool must_note_repeats, must_note_last; /* no notice has told of such a line yet */
     struct buffer data;                     /* of the last row, as JSON */
 };
@@ -38,17 +37,15 @@ static struct syslog_decoder *of(struct decoder *d)
     return (struct syslog_decoder *)d;
 }
 
-static void want(struct decoder *d, const struct slice *names, uint32_t count)
+static void want(struct decoder *d)
 {
-    check(count <= LIMIT_FIELDS_MAX);
-    for (uint32_t i = 0; i < count; i++) {
+    for (uint32_t i = 0; i < d->name_count; i++) {
         uint32_t place = 0;
-        while (place < COUNT && !slice_is(names[i], field_names[place])) {
+        while (place < COUNT && !slice_is(d->names[i], field_names[place])) {
             place++;
         }
         of(d)->places[i] = place;
     }
-    of(d)->wanted_count = count;
 }
 
 static struct mill_cell cell_of_name(const char *name)
@@ -135,7 +132,7 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
         return DECODER_BAD;
     }
     note_repeats(d, (struct slice){cells[MESSAGE].ptr, cells[MESSAGE].len});
-    for (uint32_t i = 0; i < d->wanted_count; i++) {
+    for (uint32_t i = 0; i < decoder->name_count; i++) {
         struct mill_cell cell = cells[d->places[i]];
         columns[i][at] = cell.kind == MILL_RECORD ? read_data(d, cell, arena) : cell;
     }

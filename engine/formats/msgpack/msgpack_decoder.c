@@ -18,9 +18,7 @@
 #include "pipeline/format/format.h"
 
 struct msgpack_decoder {
-    struct decoder base; /* first */
-    const struct slice *names;
-    uint32_t name_count;
+    struct decoder base;   /* first */
     const char *broken_at; /* the row that is broken; NULL: no row is broken */
     const char *broken_why;
     uint32_t strays;                 /* consecutive values so far that are not maps */
@@ -39,12 +37,6 @@ static void begin(struct decoder *d, struct slice text, uint64_t offset)
     of(d)->broken_at = NULL;
     of(d)->strays = offset == 0 ? 0 : of(d)->strays;
     d->is_broken = false;
-}
-
-static void want(struct decoder *d, const struct slice *names, uint32_t count)
-{
-    of(d)->names = names;
-    of(d)->name_count = count;
 }
 
 /* --- telling records apart --- */
@@ -166,8 +158,8 @@ static void read_member(struct msgpack_decoder *m, struct slice key, struct slic
                         struct mill_cell *const *columns, uint32_t at, struct arena *arena)
 {
     struct mill_cell name = cell_of_msgpack(key);
-    for (uint32_t i = 0; i < m->name_count && name.kind == MILL_STRING; i++) {
-        struct slice wanted = m->names[i];
+    for (uint32_t i = 0; i < m->base.name_count && name.kind == MILL_STRING; i++) {
+        struct slice wanted = m->base.names[i];
         if (!m->is_found[i] && key_compare(wanted.data, wanted.size, name.ptr, name.len) == 0) {
             columns[i][at] = read_value(m, value, arena);
             m->is_found[i] = true;
@@ -200,8 +192,8 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
         return DECODER_BAD;
     }
     struct slice rest = {row.data + head, row.size - head};
-    memset(m->is_found, 0, m->name_count * sizeof *m->is_found);
-    for (uint32_t i = 0; i < members && m->name_count > 0; i++) {
+    memset(m->is_found, 0, d->name_count * sizeof *m->is_found);
+    for (uint32_t i = 0; i < members && d->name_count > 0; i++) {
         struct slice key = take_value(&rest);
         struct slice value = take_value(&rest);
         read_member(m, key, value, columns, at, arena);
@@ -230,7 +222,6 @@ static struct decoder *create_decoder(const struct format_options *options)
 {
     static const struct decoder_ops ops = {.begin = begin,
                                            .cut = cut,
-                                           .want = want,
                                            .read = read_row,
                                            .is_null = is_null,
                                            .to_json = to_json,

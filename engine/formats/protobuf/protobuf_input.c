@@ -13,7 +13,6 @@ struct protobuf_decoder {
     struct decoder base; /* first */
     struct mill_protobuf *type;
     const struct pb_field *wanted[LIMIT_FIELDS_MAX]; /* NULL: the message has no such field */
-    uint32_t wanted_count;
 };
 
 static struct protobuf_decoder *of(struct decoder *d)
@@ -21,18 +20,16 @@ static struct protobuf_decoder *of(struct decoder *d)
     return (struct protobuf_decoder *)d;
 }
 
-static void want(struct decoder *d, const struct slice *names, uint32_t count)
+static void want(struct decoder *d)
 {
     const struct pb_type *root = of(d)->type->schema.root;
-    check(count <= LIMIT_FIELDS_MAX);
-    of(d)->wanted_count = count;
-    for (uint32_t i = 0; i < count; i++) {
-        of(d)->wanted[i] = pb_field_named(root, names[i]);
+    for (uint32_t i = 0; i < d->name_count; i++) {
+        of(d)->wanted[i] = pb_field_named(root, d->names[i]);
         if (of(d)->wanted[i] == NULL) {
-            decoder_notice(d, strlen("the script reads \"\"") + names[i].size,
+            decoder_notice(d, strlen("the script reads \"\"") + d->names[i].size,
                            "the script reads \"%.*s\", which is not a field of %s; spell it as in "
                            "the .proto file",
-                           (int)names[i].size, names[i].data, root->name);
+                           (int)d->names[i].size, d->names[i].data, root->name);
         }
     }
 }
@@ -77,7 +74,7 @@ static enum decoder_result read_row(struct decoder *d, struct slice row,
         return DECODER_BAD;
     }
     d->unknown = p->check.unknown_in == NULL ? NULL : mill_protobuf_unknown(p);
-    for (uint32_t i = 0; i < of(d)->wanted_count; i++) {
+    for (uint32_t i = 0; i < d->name_count; i++) {
         if (of(d)->wanted[i] != NULL) {
             columns[i][at] = read_field(p, of(d)->wanted[i], row, arena);
         }

@@ -59,12 +59,13 @@ int32_t column_names_index(const struct column_names *names, struct slice name)
 
 int32_t column_names_find(const struct field *fields, uint32_t count, struct slice name)
 {
-    for (uint32_t i = 0; i < count; i++) {
+    int32_t found = field_find(fields, count, name);
+    for (uint32_t i = 0; i < count && found < 0; i++) {
         if (!fields[i].is_hidden && column_names_are_alike(fields[i].name, name)) {
-            return (int32_t)i;
+            found = (int32_t)i;
         }
     }
-    return -1;
+    return found;
 }
 
 /* Counts the letters that differ, are missing, are extra, or are swapped with a neighbour. */

@@ -22,7 +22,7 @@ bool column_names_are_alike(struct slice a, struct slice b);
 /** Returns the index of the first name that is alike, or -1. */
 int32_t column_names_index(const struct column_names *names, struct slice name);
 
-/** Returns the index of the first field whose name is alike, or -1. */
+/** Returns the index of the field with this name, else of the first whose name is alike, or -1. */
 int32_t column_names_find(const struct field *fields, uint32_t count, struct slice name);
 
 /**

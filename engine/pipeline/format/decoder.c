@@ -3,6 +3,19 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/check.h"
+#include "base/limits.h"
+
+void decoder_want(struct decoder *d, const struct slice *names, uint32_t count)
+{
+    check(count <= LIMIT_FIELDS_MAX);
+    d->names = names;
+    d->name_count = count;
+    if (d->ops->want != NULL) {
+        d->ops->want(d);
+    }
+}
+
 void decoder_refuse(struct decoder *d, const char *format, ...)
 {
     if (d->refusal[0] != '\0') {

@@ -78,11 +78,8 @@ struct decoder_ops {
     uint32_t (*cut)(struct decoder *d, const char *text, size_t *size, struct mill_slice *rows,
                     uint32_t rows_max);
 
-    /**
-     * Sets the names of the fields that are read from now on, in the order of the columns.
-     * @param names  borrowed until the next want
-     */
-    void (*want)(struct decoder *d, const struct slice *names, uint32_t count);
+    /** d->names have changed. May be NULL. */
+    void (*want)(struct decoder *d);
 
     /**
      * Read a record. Whether it is good or bad must not depend on the wanted fields, because the
@@ -116,6 +113,8 @@ struct decoder_ops {
 
 struct decoder {
     const struct decoder_ops *ops;
+    const struct slice *names; /**< of the wanted fields, in the order of the columns */
+    uint32_t name_count;
     /** Out of read(): the record within the row; empty: the whole row. In: empty. */
     struct slice part;
     /** Out of read(), like `part`: the rest of the row, if more records follow in it. */
@@ -159,6 +158,9 @@ struct decoder {
     char notice[DECODER_REFUSAL_BYTES];  /**< of decoder_notice(), until it is printed */
     size_t notice_topic;
 };
+
+/** Sets the fields that are read from now on. @param names  borrowed until the next call */
+void decoder_want(struct decoder *d, const struct slice *names, uint32_t count);
 
 /**
  * Reports that the file cannot be read with these options. Any function of a decoder may call this,

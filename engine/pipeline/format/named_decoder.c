@@ -30,14 +30,6 @@ void named_decoder_deinit(struct named_decoder *d)
     memory_free(d->cells);
 }
 
-static void find_places(struct named_decoder *d)
-{
-    for (uint32_t i = 0; i < d->wanted_count; i++) {
-        int32_t same = field_find(d->fields, d->field_count, d->names[i]);
-        d->places[i] = same >= 0 ? same : column_names_find(d->fields, d->field_count, d->names[i]);
-    }
-}
-
 void named_decoder_set_fields(struct named_decoder *d, const struct field *fields, uint32_t count)
 {
     check(count <= LIMIT_COLUMNS_MAX);
@@ -49,16 +41,15 @@ void named_decoder_set_fields(struct named_decoder *d, const struct field *field
             d->typed[d->typed_count++] = (uint16_t)i;
         }
     }
-    find_places(d);
+    named_decoder_want(&d->base);
 }
 
-void named_decoder_want(struct decoder *decoder, const struct slice *names, uint32_t count)
+void named_decoder_want(struct decoder *decoder)
 {
     struct named_decoder *d = of(decoder);
-    check(count <= LIMIT_FIELDS_MAX);
-    memcpy(d->names, names, count * sizeof *names);
-    d->wanted_count = count;
-    find_places(d);
+    for (uint32_t i = 0; i < decoder->name_count; i++) {
+        d->places[i] = column_names_find(d->fields, d->field_count, decoder->names[i]);
+    }
 }
 
 const char *named_decoder_refuse(struct named_decoder *d, const char *format, ...)
@@ -144,7 +135,7 @@ enum decoder_result named_decoder_read(struct decoder *decoder, struct slice row
         decoder->reason = reason;
         return DECODER_BAD;
     }
-    for (uint32_t i = 0; i < d->wanted_count; i++) {
+    for (uint32_t i = 0; i < decoder->name_count; i++) {
         if (d->places[i] >= 0) {
             columns[i][at] = checked_value(d, (uint32_t)d->places[i], arena);
         }

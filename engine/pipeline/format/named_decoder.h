@@ -31,11 +31,9 @@ struct named_decoder {
     uint32_t field_count;
     uint16_t typed[LIMIT_COLUMNS_MAX]; /**< places of the fields that are not strings */
     uint32_t typed_count;
-    struct csv_field *values; /**< owned, LIMIT_COLUMNS_MAX: of the row that is read */
-    struct mill_cell *cells;  /**< owned, LIMIT_COLUMNS_MAX: values of the typed fields */
-    struct slice names[LIMIT_FIELDS_MAX];
-    int32_t places[LIMIT_FIELDS_MAX]; /**< of the names among the fields; -1: nowhere */
-    uint32_t wanted_count;
+    struct csv_field *values;         /**< owned, LIMIT_COLUMNS_MAX: of the row that is read */
+    struct mill_cell *cells;          /**< owned, LIMIT_COLUMNS_MAX: values of the typed fields */
+    int32_t places[LIMIT_FIELDS_MAX]; /**< of base.names among the fields; -1: nowhere */
     bool has_comments; /**< lines like "#Fields:" go to split(); else they are skipped */
     bool shows_nulls;  /**< a whole record has a null for a field without a value */
     char reason[NAMED_REASON_BYTES];
@@ -52,7 +50,7 @@ const char *named_decoder_refuse(struct named_decoder *d, const char *format, ..
     __attribute__((format(printf, 2, 3)));
 
 /* Implementations of struct decoder_ops. */
-void named_decoder_want(struct decoder *decoder, const struct slice *names, uint32_t count);
+void named_decoder_want(struct decoder *decoder);
 enum decoder_result named_decoder_read(struct decoder *decoder, struct slice row,
                                        struct mill_cell *const *columns, uint32_t at,
                                        struct arena *arena);

@@ -275,7 +275,7 @@ static struct mill_cell *find_field(const struct mill_records *r, struct slice n
 static void fill_column(struct mill_records *r, const struct slice *name, struct mill_cell *column)
 {
     struct decoder *d = r->decoder;
-    d->ops->want(d, name, 1);
+    decoder_want(d, name, 1);
     for (uint32_t i = 0; i < r->count; i++) {
         column[i] = (struct mill_cell){.kind = MILL_EMPTY};
         if (r->rows[i].reserved == ROW_IS_ABSENT) {
@@ -301,7 +301,7 @@ const struct mill_cell *mill_records_field(struct mill_records *r, const char *n
     common_strings_init(&r->common[i]);
     finish_column(r, i);
     r->field_count++;
-    r->decoder->ops->want(r->decoder, r->names, r->field_count);
+    decoder_want(r->decoder, r->names, r->field_count);
     return column;
 }
 

@@ -31,7 +31,7 @@ static void check_cells(struct slice definition, struct slice payload, struct sl
         struct mill_cell wanted = json_cell(item.value, &arena);
         struct mill_cell cell = {0};
         struct mill_cell *column = &cell;
-        d->ops->want(d, &(struct slice){item.name.data + 1, item.name.size - 2}, 1);
+        decoder_want(d, &(struct slice){item.name.data + 1, item.name.size - 2}, 1);
         check(d->ops->read(d, payload, &column, 0, &arena) == DECODER_RECORD);
         check(cell.kind != MILL_BAD && cell_equals(&cell, &wanted));
     }

@@ -81,7 +81,7 @@ static void fields_may_change_under_the_names(void **state)
     struct mill_cell *column = &cell;
     struct arena arena;
     arena_init(&arena);
-    named_decoder_want(d, &name, 1);
+    decoder_want(d, &name, 1);
     assert_int_equal(named_decoder_read(d, (struct slice){"a1b", 3}, &column, 0, &arena),
                      DECODER_RECORD);
     assert_true(cell.num == 1);

@@ -12,8 +12,6 @@
 /* Rows are lines: "a1b2" has the fields a and b; "!" is bad, "" is none. Names are one letter. */
 struct toy {
     struct decoder base;
-    const struct slice *names;
-    uint32_t name_count;
     uint32_t reads;
     uint64_t began_at;
 };
@@ -22,13 +20,6 @@ static void toy_begin(struct decoder *d, struct slice text, uint64_t offset)
 {
     (void)text;
     ((struct toy *)d)->began_at = offset;
-}
-
-static void toy_want(struct decoder *d, const struct slice *names, uint32_t count)
-{
-    struct toy *t = (struct toy *)d;
-    t->names = names;
-    t->name_count = count;
 }
 
 static enum decoder_result toy_read(struct decoder *d, struct slice row,
@@ -49,8 +40,8 @@ static enum decoder_result toy_read(struct decoder *d, struct slice row,
         return DECODER_BAD;
     }
     for (size_t k = 0; k + 1 < row.size; k += 2) {
-        for (uint32_t i = 0; i < t->name_count; i++) {
-            if (t->names[i].data[0] == row.data[k]) {
+        for (uint32_t i = 0; i < d->name_count; i++) {
+            if (d->names[i].data[0] == row.data[k]) {
                 columns[i][at] =
                     (struct mill_cell){.kind = MILL_NUMBER, .num = row.data[k + 1] - '0'};
             }
@@ -72,11 +63,8 @@ static void toy_destroy(struct decoder *d)
 
 static struct toy *toy_create(void)
 {
-    static const struct decoder_ops ops = {.begin = toy_begin,
-                                           .want = toy_want,
-                                           .read = toy_read,
-                                           .to_json = toy_to_json,
-                                           .destroy = toy_destroy};
+    static const struct decoder_ops ops = {
+        .begin = toy_begin, .read = toy_read, .to_json = toy_to_json, .destroy = toy_destroy};
     struct toy *t = memory_zero(1, sizeof *t);
     t->base.ops = &ops;
     return t;
