@@ -89,19 +89,6 @@ static int bind_sides(struct batch_caller *c, struct error *e)
     return rc;
 }
 
-static int load_script(struct batch_caller *c, struct error *e)
-{
-    lua_State *L = c->lua.L;
-    int rc = script_push(&c->lua, "tidemill.compile.script", "plan", e);
-    if (rc == 0) {
-        source_text_push(L, c->source);
-        lua_pushlightuserdata(L, &c->control);
-        lua_setfield(L, -2, "control");
-        rc = script_call(&c->lua, 1, 1, e);
-    }
-    return rc;
-}
-
 static int open_state(struct batch_caller *c, struct error *e)
 {
     int rc = script_state_open(&c->lua, &c->options, e);
@@ -110,7 +97,8 @@ static int open_state(struct batch_caller *c, struct error *e)
     }
     watchdog_add(&c->watch, c->lua.L, &c->control, LIMIT_LOAD_MS);
     loading_begin(&c->watch, &c->lua.heap);
-    rc = loading_end(&c->watch, &c->lua.heap, load_script(c, e), e);
+    rc = loading_run(&c->lua, &(struct loading){"plan", c->source, .control = &c->control}, e);
+    rc = loading_end(&c->watch, &c->lua.heap, rc, e);
     if (rc == 0) {
         c->plan_ref = luaL_ref(c->lua.L, LUA_REGISTRYINDEX);
         rc = bind_sides(c, e);

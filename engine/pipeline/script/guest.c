@@ -113,24 +113,15 @@ static int ask_owner(lua_State *L)
 /* Leaves the function that takes the calls on the stack. */
 static int load_guest(struct guest *g, struct error *e)
 {
-    lua_State *L = g->lua.L;
+    struct loading l = {"plan", &g->source, .control = &g->control};
     int rc = script_push(&g->lua, g->module, "start", e);
-    rc = rc == 0 ? script_push(&g->lua, "tidemill.compile.script", "plan", e) : rc;
+    rc = rc == 0 ? loading_run(&g->lua, &l, e) : rc;
     if (rc != 0) {
         return rc;
     }
     heap_lift(&g->lua.heap);
-    lua_pushcfunction(L, ask_owner);
-    lua_insert(L, -2);
-    source_text_push(L, &g->source);
-    lua_pushlightuserdata(L, &g->control);
-    lua_setfield(L, -2, "control");
+    lua_pushcfunction(g->lua.L, ask_owner);
     heap_lower(&g->lua.heap);
-    rc = script_call(&g->lua, 1, 1, e);
-    if (rc != 0) {
-        return rc;
-    }
-    lua_insert(L, -2);
     return script_call(&g->lua, 2, 1, e);
 }
 

@@ -51,7 +51,7 @@ static int refuse_view(lua_State *L)
 {
     struct host *h = lua_touserdata(L, lua_upvalueindex(1));
     const struct table *t =
-        lua_isnil(L, 2) || lua_isnone(L, 2) ? NULL : &h->stages[lua_tointeger(L, 2) - 1].table;
+        lua_isnoneornil(L, 2) ? NULL : &h->stages[lua_tointeger(L, 2) - 1].table;
     uint32_t id = h->control.op & ~(uint32_t)MILL_MIGRATING;
     const struct graph_operator *o = &h->graph->operators[id];
     struct buffer key;
@@ -87,8 +87,7 @@ static void set_sides(lua_State *L, const struct host *h)
 {
     if (h->sides.rows != NULL) {
         set_pointer(L, "sides", h->sides.rows);
-        lua_pushinteger(L, (lua_Integer)h->graph->side_count);
-        lua_setfield(L, -2, "side_count");
+        values_set_number(L, "side_count", h->graph->side_count);
     }
 }
 
@@ -155,8 +154,7 @@ static void name_migrations(lua_State *L, const struct host *h)
             lua_pushstring(L, state->version_before > state->version ? "migrate_back" : "migrate");
         }
         lua_setfield(L, -2, "f");
-        lua_pushinteger(L, is_other ? state->version : state->version_before);
-        lua_setfield(L, -2, "version");
+        values_set_number(L, "version", is_other ? state->version : state->version_before);
         lua_rawseti(L, -2, (int)i + 1);
     }
 }
@@ -204,10 +202,7 @@ static void push_host(lua_State *L, struct host *h)
     if (host_observer != NULL) {
         host_observer->link(L, h);
     }
-    if (h->options.capture) {
-        lua_pushliteral(L, "json");
-        lua_setfield(L, -2, "format");
-    }
+    values_set_text(L, "format", h->options.capture ? "json" : NULL);
 }
 
 /* Take function `index` of a list in the table on top of the stack. @return LUA_NOREF for false */
@@ -268,26 +263,6 @@ int host_trace_report(struct host *h, struct buffer *into, struct error *e)
     return rc;
 }
 
-/* Run a script through a function of tidemill.compile.script, and push that function's result.
- * @param id  of an operator, or 0 */
-static int run_script(struct host *h, const struct source_text *source, const char *function,
-                      uint32_t id, struct error *e)
-{
-    int rc = script_push(&h->lua, "tidemill.compile.script", function, e);
-    if (rc != 0) {
-        return rc;
-    }
-    heap_lift(&h->lua.heap);
-    source_text_push(h->lua.L, source);
-    set_pointer(h->lua.L, "control", &h->control);
-    /* In a cluster, the script with migrate_back has come through the control topic. */
-    lua_pushboolean(h->lua.L, source != h->options.source && h->graph->cluster.count > 0);
-    lua_setfield(h->lua.L, -2, "is_foreign");
-    lua_pushnumber(h->lua.L, id);
-    heap_lower(&h->lua.heap);
-    return script_call(&h->lua, 2, 1, e);
-}
-
 /* The other scripts run before the job's own, because a script sets the methods of strings. */
 static int push_migrations(struct host *h, struct error *e)
 {
@@ -295,7 +270,10 @@ static int push_migrations(struct host *h, struct error *e)
     lua_newtable(h->lua.L);
     for (uint32_t i = 0; i < h->options.back_count && rc == 0; i++) {
         const struct host_back *b = &h->options.backs[i];
-        rc = run_script(h, &b->source, "migrate_back", b->operator_id, e);
+        /* In a cluster, the script with migrate_back has come through the control topic. */
+        bool is_foreign = h->graph->cluster.count > 0;
+        struct loading l = {"migrate_back", &b->source, &h->control, is_foreign, b->operator_id};
+        rc = loading_run(&h->lua, &l, e);
         if (rc == 0) {
             lua_rawseti(h->lua.L, -2, (int)b->stage + 1);
         }
@@ -308,7 +286,8 @@ static int push_migrations(struct host *h, struct error *e)
 static int link_segments(struct host *h, struct error *e)
 {
     lua_State *L = h->lua.L;
-    int rc = run_script(h, h->options.source, "plan", 0, e);
+    struct loading l = {"plan", h->options.source, .control = &h->control};
+    int rc = loading_run(&h->lua, &l, e);
     rc = rc == 0 && h->options.trace ? start_tracing(h, e) : rc;
     rc = rc == 0 ? script_push(&h->lua, "tidemill.compile.segments", "link", e) : rc;
     if (rc != 0) {

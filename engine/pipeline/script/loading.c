@@ -1,6 +1,7 @@
 #include "pipeline/script/loading.h"
 
 #include "base/limits.h"
+#include "pipeline/script/values.h"
 
 static void stop_call(void *context)
 {
@@ -25,15 +26,32 @@ int loading_end(struct watch *w, struct heap *heap, int rc, struct error *e)
     if (rc == 0 || (!is_late && !is_over)) {
         return rc;
     }
-    const char *place = w->place[0] == '\0' ? "" : w->place;
     if (is_over) {
         return error_set(e, MILL_ESCRIPT, "%sloading the script needs more than %zu MiB of memory",
-                         place, (size_t)(heap->max / MIB));
+                         w->place, (size_t)(heap->max / MIB));
     }
     return error_set(e, MILL_ESCRIPT,
                      "%sthe script is still loading after %d s; move slow work into the functions "
                      "of its operators",
-                     place, LIMIT_LOAD_MS / 1000);
+                     w->place, LIMIT_LOAD_MS / 1000);
+}
+
+int loading_run(struct script_state *s, const struct loading *l, struct error *e)
+{
+    int rc = script_push(s, "tidemill.compile.script", l->function, e);
+    if (rc != 0) {
+        return rc;
+    }
+    heap_lift(&s->heap);
+    source_text_push(s->L, l->source);
+    if (l->control != NULL) {
+        lua_pushlightuserdata(s->L, l->control);
+        lua_setfield(s->L, -2, "control");
+    }
+    values_set_flag(s->L, "is_foreign", l->is_foreign);
+    lua_pushnumber(s->L, l->operator_id);
+    heap_lower(&s->heap);
+    return script_call(s, 2, 1, e);
 }
 
 /* call(f, handler) -> true, f's result; or false, the message */

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "pipeline/script/lua_state.h"
+#include "pipeline/script/source_text.h"
 #include "pipeline/script/watchdog.h"
 
 /** Call these before and after loading, with the watch and the heap of the state. */
@@ -17,6 +18,18 @@ void loading_begin(struct watch *w, struct heap *heap);
 /** @param rc  the result of loading; e: its error. @return rc, or MILL_ESCRIPT if it was stopped.
  * The state can be used again in any case */
 int loading_end(struct watch *w, struct heap *heap, int rc, struct error *e);
+
+/** How a script is run. */
+struct loading {
+    const char *function; /**< of tidemill.compile.script */
+    const struct source_text *source;
+    struct mill_control *control; /**< of the state; may be NULL */
+    bool is_foreign;              /**< the script has come from another instance */
+    uint32_t operator_id;         /**< for migrate_back */
+};
+
+/** Run a script, and push the result of l->function. @return as script_call */
+int loading_run(struct script_state *s, const struct loading *l, struct error *e);
 
 /** A state that is watched while it loads scripts. */
 struct loading_guard {

@@ -13,15 +13,7 @@ static int describe(struct script_state *lua, const struct source_text *script, 
     struct mill_control control = {0};
     watchdog_add(&watch, lua->L, &control, LIMIT_LOAD_MS);
     loading_begin(&watch, &lua->heap);
-    int rc = script_push(lua, "tidemill.compile.script", "describe", e);
-    if (rc == 0) {
-        heap_lift(&lua->heap);
-        source_text_push(lua->L, script);
-        lua_pushboolean(lua->L, is_foreign);
-        lua_setfield(lua->L, -2, "is_foreign");
-        heap_lower(&lua->heap);
-        rc = script_call(lua, 1, 1, e);
-    }
+    int rc = loading_run(lua, &(struct loading){"describe", script, .is_foreign = is_foreign}, e);
     rc = loading_end(&watch, &lua->heap, rc, e);
     watchdog_remove(&watch);
     return rc;
