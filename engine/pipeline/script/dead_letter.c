@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/search.h"
 #include "base/text.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
@@ -50,6 +51,14 @@ static void add_number(struct buffer *b, const char *name, uint64_t v)
     mill_json_uint64(b, v);
 }
 
+static void add_key(struct buffer *b, struct slice key)
+{
+    json_add_name(b, "key");
+    if (json_add_key(b, key.data, key.size) != 0) {
+        json_add_text(b, "null");
+    }
+}
+
 /* Errors of generated code begin with "segment1:1: ", which means nothing to a user. */
 static const char *without_segment(const char *message)
 {
@@ -86,10 +95,7 @@ static void add_message(struct buffer *b, const char *message)
 static void add_group(struct buffer *b, const struct host *h, uint32_t index)
 {
     const struct mill_group *g = &h->chunk.groups[index];
-    json_add_name(b, "key");
-    if (json_add_key(b, g->key, g->key_len) != 0) {
-        json_add_text(b, "null");
-    }
+    add_key(b, (struct slice){g->key, g->key_len});
     json_add_name(b, "values");
     json_add_text(b, "[");
     uint32_t count = 0;
@@ -111,12 +117,9 @@ static void add_source(struct buffer *b, const struct host *h)
 {
     const struct graph_source *source = &h->graph->sources[h->position.source];
     const struct graph_operator *o = &h->graph->operators[source->operator_id];
-    json_add_name(b, "source");
-    const char *name = o->name != NULL ? o->name : o->label;
-    mill_json_string(b, name, strlen(name));
+    json_add_member(b, "source", o->name != NULL ? o->name : o->label);
     if (h->position.partition_name != NULL) {
-        json_add_name(b, "partition");
-        mill_json_string(b, h->position.partition_name, strlen(h->position.partition_name));
+        json_add_member(b, "partition", h->position.partition_name);
     }
 }
 
@@ -127,12 +130,8 @@ static void add_topic(struct buffer *b, const struct messages *all, uint64_t off
     if (all == NULL || all->partition >= 0) {
         return;
     }
-    uint32_t low = 0;
-    for (uint32_t high = all->count; high - low > 1;) {
-        uint32_t middle = low + (high - low) / 2;
-        *(all->entries[middle].offset <= offset ? &low : &high) = middle;
-    }
-    struct slice topic = messages_get(all, low).key;
+    uint32_t index = SEARCH_LAST(i, all->count, all->entries[i].offset <= offset);
+    struct slice topic = messages_get(all, index).key;
     if (topic.size > 0 && text_is_utf8(topic.data, topic.size)) {
         json_add_name(b, "topic");
         mill_json_string(b, topic.data, topic.size);
@@ -176,11 +175,9 @@ static struct buffer *begin(struct host *h, struct mill_rows *rows, uint32_t ope
 {
     OWNED char *reason = memory_text(message); /* it may be on the Lua stack */
     struct buffer *b = mill_row_begin(rows);
-    const char *label = dead_letter_json_label(h, operator_id);
     json_add_text(b, "{");
     add_number(b, "epoch", h->epoch.number);
-    json_add_name(b, "operator");
-    mill_json_string(b, label, strlen(label));
+    json_add_member(b, "operator", dead_letter_json_label(h, operator_id));
     if (route != NULL && !h->options.capture) {
         route_text_add(h, route, b);
     }
@@ -375,10 +372,7 @@ int dead_letter_of_late_key(struct host *h, uint32_t stage, struct slice key, co
     }
     struct mill_rows *rows = &h->rows[h->graph->late_records];
     struct buffer *b = begin(h, rows, operator_id, NULL, why);
-    json_add_name(b, "key");
-    if (json_add_key(b, key.data, key.size) != 0) {
-        json_add_text(b, "null");
-    }
+    add_key(b, key);
     return end(rows, b, e);
 }
 
@@ -501,10 +495,7 @@ int dead_letter_of_key(struct host *h, uint32_t stage, struct slice key, const c
         return rc;
     }
     struct buffer *b = begin_dead(h, operator_id, NULL, message);
-    json_add_name(b, "key");
-    if (json_add_key(b, key.data, key.size) != 0) {
-        json_add_text(b, "null");
-    }
+    add_key(b, key);
     return end_dead(h, b, e);
 }
 

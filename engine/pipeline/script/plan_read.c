@@ -28,29 +28,29 @@ static uint32_t get_u32(lua_State *L, const char *field)
     return (uint32_t)v;
 }
 
-/* NULL when the field is nil. */
+/* A copy that ends with a NUL; its data is NULL when the field is nil. */
+static struct slice get_slice(lua_State *L, const char *field, struct arena *arena)
+{
+    struct slice text = values_text(L, -1, field);
+    text.data = text.data == NULL ? NULL : arena_copy(arena, text.data, text.size + 1);
+    return text;
+}
+
 static const char *get_text(lua_State *L, const char *field, struct arena *arena)
 {
-    lua_getfield(L, -1, field);
-    size_t size = 0;
-    const char *text = lua_tolstring(L, -1, &size);
-    const char *copy = text == NULL ? NULL : arena_copy(arena, text, size + 1);
-    lua_pop(L, 1);
-    return copy;
+    return get_slice(L, field, arena).data;
 }
 
 /* The index of a field's text in a list of words that ends with NULL. */
 static int get_enum(lua_State *L, const char *field, const char *const *words)
 {
-    lua_getfield(L, -1, field);
-    const char *text = lua_tostring(L, -1);
+    const char *text = values_text(L, -1, field).data;
     check(text != NULL);
     int i = 0;
     while (words[i] != NULL && strcmp(words[i], text) != 0) {
         i++;
     }
     check(words[i] != NULL);
-    lua_pop(L, 1);
     return i;
 }
 
@@ -234,12 +234,10 @@ static void read_csv(lua_State *L, struct arena *arena, struct csv_options *o)
     o->spellings = read_names(L, "spelled", arena);
     o->needs_reads = values_flag(L, -1, "has_key");
     read_types(L, arena, o);
-    const char *separator = get_text(L, "separator", arena);
-    o->dialect.separator = csv_separator_of(slice_of(separator));
+    o->dialect.separator = csv_separator_of(slice_of(get_text(L, "separator", arena)));
     o->dialect.escape = get_text(L, "escape", arena)[0];
     if (values_flag(L, -1, "has_null")) {
-        const char *null = get_text(L, "null", arena);
-        o->dialect.null = slice_of(null);
+        o->dialect.null = slice_of(get_text(L, "null", arena));
     }
     o->comment = get_text(L, "comment", arena);
     o->is_excel = values_flag(L, -1, "excel");
@@ -256,11 +254,8 @@ static void read_field_format(lua_State *L, struct arena *arena, struct field_fo
         mill_time_form_set(&form->time, get_text(L, "unit", arena),
                            get_text(L, "time_format", arena), get_text(L, "zone", arena));
     check(wrong == NULL);
-    lua_getfield(L, -1, "year");
-    form->time.year = (uint16_t)lua_tointeger(L, -1);
-    lua_getfield(L, -2, "padded");
-    form->is_padded = lua_toboolean(L, -1);
-    lua_pop(L, 2);
+    form->time.year = (uint16_t)values_number(L, -1, "year");
+    form->is_padded = values_flag(L, -1, "padded");
     field_format_set_currency(form, get_text(L, "currency", arena));
     form->mark = decimal == NULL   ? NUMBER_MARK_USUAL
                  : *decimal == ',' ? NUMBER_MARK_COMMA
@@ -277,10 +272,7 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     o->expands_repeats = values_flag(L, -1, "repeats");
     o->layout = get_text(L, "layout", arena);
     o->framing = framing_of(get_text(L, "frame", arena));
-    o->prepared.data = get_text(L, "prepared", arena);
-    lua_getfield(L, -1, "prepared");
-    o->prepared.size = lua_objlen(L, -1);
-    lua_pop(L, 1);
+    o->prepared = get_slice(L, "prepared", arena);
     o->joins_lines = graph_joins_lines(s);
     s->record_wait_ms = o->joins_lines ? (int64_t)get_number(L, "record_wait") : 0;
     read_field_format(L, arena, &o->form);
@@ -292,20 +284,14 @@ static void read_format(lua_State *L, struct arena *arena, struct graph_source *
     lua_pop(L, 1);
 }
 
-static struct slice get_column(lua_State *L, const char *field, struct arena *arena)
-{
-    const char *name = get_text(L, field, arena);
-    return (struct slice){name, name == NULL ? 0 : strlen(name)};
-}
-
 static const struct side_shape *read_shape(lua_State *L, struct arena *arena)
 {
     struct side_shape *s = arena_alloc(arena, sizeof *s);
     lua_getfield(L, -1, "shape");
     *s = (struct side_shape){.key = read_names(L, "key", arena),
-                             .from = get_column(L, "from", arena),
-                             .to = get_column(L, "to", arena),
-                             .network = get_column(L, "network", arena),
+                             .from = get_slice(L, "from", arena),
+                             .to = get_slice(L, "to", arena),
+                             .network = get_slice(L, "network", arena),
                              .includes_to = values_flag(L, -1, "includes_to"),
                              .is_many = values_flag(L, -1, "is_many"),
                              .means_last = values_flag(L, -1, "means_last"),
@@ -418,9 +404,7 @@ static const struct summary_schema *read_summary(lua_State *L, struct arena *are
     for (int i = 1; i <= (int)lua_objlen(L, -1); i++) {
         lua_rawgeti(L, -1, i);
         fields[i - 1] = get_text(L, "field", arena);
-        lua_getfield(L, -1, "stored_name");
-        struct slice name = {lua_tostring(L, -1), lua_objlen(L, -1)};
-        lua_pop(L, 1);
+        struct slice name = values_text(L, -1, "stored_name");
         summary_add_aggregate(&bytes, (enum summary_kind)get_enum(L, "kind", summary_words), name);
         lua_pop(L, 1);
     }
@@ -533,9 +517,7 @@ static void read_options(lua_State *L, struct graph_options *o)
 {
     lua_getfield(L, -1, "options");
     o->batch_ms = (int64_t)get_number(L, "batch");
-    lua_getfield(L, -1, "workers");
-    o->workers = (uint32_t)lua_tonumber(L, -1);
-    lua_pop(L, 1);
+    o->workers = (uint32_t)values_number(L, -1, "workers");
     o->batch_bytes = (uint64_t)get_number(L, "batch_bytes");
     o->on_error = (enum on_error)get_enum(L, "on_error", error_words);
     o->late = (enum on_late)get_enum(L, "late", late_words);
@@ -550,9 +532,7 @@ static void read_options(lua_State *L, struct graph_options *o)
     o->rows_max = (uint64_t)get_number(L, "collect_max");
     o->dead_letters_max = (uint64_t)get_number(L, "dead_letters_max");
     o->received_max = (uint64_t)get_number(L, "received_max");
-    lua_getfield(L, -1, "keep");
-    o->keep_ms = (int64_t)lua_tonumber(L, -1); /* false becomes 0 */
-    lua_pop(L, 1);
+    o->keep_ms = (int64_t)values_number(L, -1, "keep"); /* false becomes 0 */
     o->keep_max = (uint64_t)get_number(L, "keep_max");
     lua_pop(L, 1);
 }

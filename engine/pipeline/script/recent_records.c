@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/lock.h"
 #include "pipeline/source/requests.h"
 
 void recent_records_init(struct recent_records *l)
@@ -24,12 +25,11 @@ void recent_records_deinit(struct recent_records *l)
 
 void recent_records_clear(struct recent_records *l)
 {
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     for (uint32_t i = 0; i < LIMIT_SOURCES_MAX; i++) {
         buffer_clear(&l->heads[i]);
         buffer_clear(&l->texts[i]);
     }
-    pthread_mutex_unlock(&l->lock);
 }
 
 static void keep(struct buffer *b, struct slice bytes)
@@ -90,17 +90,13 @@ int recent_records_copy(struct recent_records *l, uint32_t source, struct buffer
 {
     const struct buffer *head = &l->heads[source];
     const struct buffer *text = &l->texts[source];
-    pthread_mutex_lock(&l->lock);
+    LOCKED(&l->lock);
     int rc = text->size == 0 ? 0 : buffer_append(into, head->data, head->size);
-    rc = rc == 0 ? buffer_append(into, text->data, text->size) : rc;
-    pthread_mutex_unlock(&l->lock);
-    return rc;
+    return rc == 0 ? buffer_append(into, text->data, text->size) : rc;
 }
 
 int recent_records_copy_header(struct recent_records *l, uint32_t source, struct buffer *into)
 {
-    pthread_mutex_lock(&l->lock);
-    int rc = buffer_append(into, l->heads[source].data, l->heads[source].size);
-    pthread_mutex_unlock(&l->lock);
-    return rc;
+    LOCKED(&l->lock);
+    return buffer_append(into, l->heads[source].data, l->heads[source].size);
 }

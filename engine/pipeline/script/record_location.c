@@ -61,6 +61,11 @@ uint32_t record_location_root(const struct host *h, uint32_t segment)
     return s->input == INPUT_TEE ? h->tees[s->from].origin[h->control.i] : h->control.i;
 }
 
+static struct mill_slice lua_slice_of(const char *text)
+{
+    return (struct mill_slice){.ptr = text, .len = text == NULL ? 0 : (uint32_t)strlen(text)};
+}
+
 uint32_t mill_source(const struct mill_control *c, struct mill_slice *name, double *offset)
 {
     const struct host *h = c->host;
@@ -72,18 +77,12 @@ uint32_t mill_source(const struct mill_control *c, struct mill_slice *name, doub
     }
     struct record_location place =
         record_location_find(h, record_location_root(h, h->position.segment));
-    const char *text = h->position.partition_name;
-    *name = (struct mill_slice){.ptr = text, .len = (uint32_t)strlen(text)};
+    *name = lua_slice_of(h->position.partition_name);
     *offset = (double)place.offset;
     if (h->position.input == INPUT_CELLS) {
         *offset += place.ordinal;
     }
     return MILL_HAS_SOURCE;
-}
-
-static struct mill_slice lua_slice_of(const char *text)
-{
-    return (struct mill_slice){.ptr = text, .len = text == NULL ? 0 : (uint32_t)strlen(text)};
 }
 
 /* This may read all of the file before the record. That is not the work of the script's function,
@@ -167,18 +166,9 @@ bool mill_request_get(const struct mill_control *c, struct mill_slice *request)
 /* The key as JSON. @owns the caller */
 static char *key_text(struct slice key)
 {
-    struct buffer b;
-    buffer_init(&b, KEY_BYTES_MAX);
-    if (json_add_key(&b, key.data, key.size) != 0 || b.failed) {
-        buffer_clear(&b);
-    }
-    char *text = memory_alloc(b.size + 1);
-    if (b.size > 0) {
-        memcpy(text, b.data, b.size);
-    }
-    text[b.size] = '\0';
-    buffer_deinit(&b);
-    return text;
+    OWNED_BUFFER b = {.max = KEY_BYTES_MAX};
+    bool is_whole = json_add_key(&b, key.data, key.size) == 0 && !b.failed;
+    return memory_copy(b.data, is_whole ? b.size : 0);
 }
 
 static void fill_in(const struct host *h, const struct record_location *place,
@@ -202,8 +192,7 @@ static void fill_in(const struct host *h, const struct record_location *place,
     first->partition = h->position.partition;
     first->offset = place->offset;
     first->ordinal = place->ordinal;
-    first->name =
-        h->position.partition_name == NULL ? NULL : memory_text(h->position.partition_name);
+    first->name = memory_text(h->position.partition_name);
     first->head_size = (uint32_t)head;
     if (first->head_size > 0) {
         memcpy(first->head, place->record.data, first->head_size);

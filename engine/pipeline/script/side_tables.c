@@ -6,6 +6,7 @@
 
 #include "base/buffer.h"
 #include "base/hash.h"
+#include "base/lock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "pipeline/flow/graph.h"
@@ -39,10 +40,9 @@ void side_table_set_newest(struct side_tables *t, struct side_table *table, stru
     struct side_version *v = memory_zero(1, sizeof *v);
     side_announce(rows, table->graph->label, table->graph->path);
     *v = (struct side_version){.rows = rows, .users = 1};
-    pthread_mutex_lock(&t->lock);
+    LOCKED(&t->lock);
     leave(table->newest);
     table->newest = v;
-    pthread_mutex_unlock(&t->lock);
 }
 
 /* --- reading --- */
@@ -57,12 +57,10 @@ static uint64_t warn_of_encoding(const struct graph_side *g, struct slice text)
     if (fault == ENCODING_FITS || !encoding_next_line(fault, &rest, &first)) {
         return 0;
     }
-    unsigned long long line = 1;
-    for (const char *at = text.data; at < first.data; at++) {
-        line += *at == '\n';
-    }
+    size_t line =
+        1 + slice_count((struct slice){text.data, (size_t)(first.data - text.data)}, '\n');
     encoding_advise(fault, text, g->encoding, advice);
-    log_warn("%s: %s:%llu %s; %s", g->label, g->path, line, encoding_fault_text(fault), advice);
+    log_warn("%s: %s:%zu %s; %s", g->label, g->path, line, encoding_fault_text(fault), advice);
     uint64_t count = 1;
     while (encoding_next_line(fault, &rest, &first)) {
         count++;
@@ -99,9 +97,8 @@ static void warn_if_empty(const struct side_table *table)
 
 static int read_table(struct side_tables *t, struct side_table *table, struct error *e)
 {
-    struct buffer text;
+    OWNED_BUFFER text = {.max = LIMIT_SIDE_BYTES + LIMIT_TEXT_PADDING};
     struct mill_side *rows = NULL;
-    buffer_init(&text, LIMIT_SIDE_BYTES + LIMIT_TEXT_PADDING);
     const struct file_reading reading = {.encoding = table->graph->encoding};
     int rc = whole_file_read(table->path, &reading, LIMIT_SIDE_BYTES, &text, &table->known, e);
     if (rc == MILL_ENOENT && table->newest == NULL && table->path[0] != '/') {
@@ -115,7 +112,6 @@ static int read_table(struct side_tables *t, struct side_table *table, struct er
         side_table_set_newest(t, table, rows, &text);
         warn_if_empty(table);
     }
-    buffer_deinit(&text);
     table->seen = table->known;
     return rc;
 }
@@ -367,11 +363,10 @@ void side_reader_init(struct side_reader *r, struct side_tables *tables)
 void side_reader_deinit(struct side_reader *r)
 {
     if (r->rows != NULL) {
-        pthread_mutex_lock(&r->tables->lock);
+        LOCKED(&r->tables->lock);
         for (uint32_t i = 0; i < r->tables->count; i++) {
             leave(r->versions[i]);
         }
-        pthread_mutex_unlock(&r->tables->lock);
     }
     memory_free(r->versions);
     memory_free(r->rows);
@@ -384,7 +379,7 @@ bool side_reader_refresh(struct side_reader *r)
     if (r->rows == NULL) {
         return false;
     }
-    pthread_mutex_lock(&r->tables->lock);
+    LOCKED(&r->tables->lock);
     for (uint32_t i = 0; i < r->tables->count; i++) {
         struct side_version *newest = r->tables->list[i].newest;
         if (r->versions[i] != newest) {
@@ -395,6 +390,5 @@ bool side_reader_refresh(struct side_reader *r)
             is_new = true;
         }
     }
-    pthread_mutex_unlock(&r->tables->lock);
     return is_new;
 }

@@ -74,7 +74,6 @@ void side_tables_forget_texts(struct side_tables *t)
 {
     for (uint32_t i = 0; t != NULL && i < t->count; i++) {
         buffer_deinit(&t->list[i].text);
-        t->list[i].text = (struct buffer){.data = NULL};
         t->list[i].has_text = false;
     }
 }

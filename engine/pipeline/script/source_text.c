@@ -184,12 +184,10 @@ static void decode_list(struct reader *in, struct named_texts *list)
 {
     uint32_t count = reader_u32(in);
     for (uint32_t i = 0; i < count && !in->failed; i++) {
-        char *name = take_text(reader_string(in));
+        OWNED char *name = take_text(reader_string(in));
         struct slice path = reader_string(in);
-        char *path_text = path.size == 0 ? NULL : take_text(path);
+        OWNED char *path_text = path.size == 0 ? NULL : take_text(path);
         named_texts_add(list, name, path_text, reader_string(in));
-        memory_free(name);
-        memory_free(path_text);
     }
 }
 
@@ -198,9 +196,8 @@ int source_text_decode(struct slice bytes, struct source_text *s, struct error *
     struct reader in;
     reader_init(&in, bytes.data, bytes.size);
     uint8_t version = reader_u8(&in);
-    char *path = take_text(reader_string(&in));
+    OWNED char *path = take_text(reader_string(&in));
     source_text_init(s, path, NULL, reader_string(&in));
-    memory_free(path);
     decode_list(&in, &s->modules);
     s->lacks_values = version == 1;
     if (version > 1) {

@@ -183,9 +183,7 @@ static bool pack_value(struct slice json, uint32_t depth, struct arena *arena, s
     struct json_item item;
     if (json.data[0] != '{' && json.data[0] != '[') {
         struct mill_cell cell = json_cell(json, arena);
-        if (cell.kind == MILL_BOOLEAN) {
-            mill_pack_boolean(into, json.data[0] == 't');
-        } else if (!cell_add_msgpack(&cell, into)) {
+        if (!cell_add_msgpack(&cell, into)) {
             mill_pack_nil(into);
         }
         return true;
