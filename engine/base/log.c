@@ -102,21 +102,25 @@ static bool remember(struct memory_of_lines *known, const char *text)
     return false;
 }
 
-static void give(enum log_level level, const char *text)
+/* @param fields  may be NULL */
+static void give(enum log_level level, const char *text, const char *fields)
 {
     LOCKED(&log_state.lock);
-    if (log_state.sink != NULL && level <= log_state.level_max &&
-        !(log_state.skips_repeats && remember(&log_state.printed, text))) {
+    if (log_state.sink == NULL || level > log_state.level_max) {
+        return;
+    }
+    if (fields != NULL && log_state.fields_sink != NULL) {
+        log_state.fields_sink(log_state.context, level, text, fields);
+    } else if (!(log_state.skips_repeats && remember(&log_state.printed, text))) {
         log_state.sink(log_state.context, level, text);
     }
 }
 
 void log_text(enum log_level level, const char *text)
 {
-    char *clean = memory_text(text);
+    OWNED char *clean = memory_text(text);
     controls_replace(clean);
-    give(level, clean);
-    memory_free(clean);
+    give(level, clean, NULL);
 }
 
 void log_take_fields(log_fields_fn sink)
@@ -133,16 +137,7 @@ void log_with(enum log_level level, const char *fields, const char *format, ...)
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
     escape_controls(line);
-    pthread_mutex_lock(&log_state.lock);
-    bool has_fields = fields != NULL && log_state.sink != NULL && level <= log_state.level_max;
-    log_fields_fn sink = has_fields ? log_state.fields_sink : NULL;
-    if (sink != NULL) {
-        sink(log_state.context, level, line, fields);
-    }
-    pthread_mutex_unlock(&log_state.lock);
-    if (sink == NULL) {
-        give(level, line);
-    }
+    give(level, line, fields);
 }
 
 /* @return whether the topic is new */

@@ -184,7 +184,7 @@ static int add_list(struct pb_json *j, const struct pb_field *f, uint32_t first)
 static int compare_keys(const struct pb_entry *a, const struct pb_entry *b)
 {
     return a->number != b->number ? (a->number < b->number ? -1 : 1)
-                                  : pb_compare_texts(a->text, b->text);
+                                  : slice_compare(a->text, b->text);
 }
 
 static int compare_entries(const void *left, const void *right)

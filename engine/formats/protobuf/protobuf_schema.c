@@ -61,16 +61,10 @@ struct loader {
 
 /* --- finding fields --- */
 
-int pb_compare_texts(struct slice a, struct slice b)
-{
-    int order = bytes_compare(a.data, b.data, a.size < b.size ? a.size : b.size);
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* For pointers to fields and to declarations, which both begin with their name. */
 static int compare_named(const void *a, const void *b)
 {
-    return pb_compare_texts(**(const struct slice *const *)a, **(const struct slice *const *)b);
+    return slice_compare(**(const struct slice *const *)a, **(const struct slice *const *)b);
 }
 
 const struct pb_field *pb_field_named(const struct pb_type *t, struct slice name)

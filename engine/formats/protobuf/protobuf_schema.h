@@ -116,9 +116,6 @@ const struct pb_field *pb_field_named(const struct pb_type *t, struct slice name
 /** The type of a field as a .proto file names it. */
 const char *pb_field_type_name(const struct pb_field *f);
 
-/** Order texts as strcmp does. */
-int pb_compare_texts(struct slice a, struct slice b);
-
 static inline bool pb_is_message(const struct pb_field *f)
 {
     return f->kind == PB_MESSAGE || f->kind == PB_GROUP;

@@ -320,12 +320,10 @@ static void find_text(struct mill_records *r, uint32_t row, struct mill_slice *t
     if (r->decoder->ops->to_json == NULL) {
         return;
     }
-    struct buffer json;
-    buffer_init(&json, LIMIT_RECORD_BYTES_MAX * 7);
+    OWNED_BUFFER json = {.max = LIMIT_RECORD_BYTES_MAX * 7};
     r->decoder->ops->to_json(r->decoder, (struct slice){text->ptr, text->len}, &json);
     text->ptr = arena_copy(&r->arena, json.data, json.size);
     text->len = (uint32_t)json.size;
-    buffer_deinit(&json);
 }
 
 void mill_records_text(struct mill_records *r, uint32_t row, struct mill_slice *text)

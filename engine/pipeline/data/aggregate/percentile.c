@@ -3,8 +3,9 @@
 #include <float.h>
 #include <math.h>
 
-#define HEAD_BYTES      (2 * sizeof(double))
-#define EXACT_POWER_MAX 22 /* of ten, in a double */
+#include "pipeline/data/json/json_number.h"
+
+#define HEAD_BYTES (2 * sizeof(double))
 
 static double smallest_of(struct slice bytes)
 {
@@ -57,15 +58,6 @@ static double start_of(uint32_t size)
     return double_of_bits((uint64_t)size << (52 - PERCENTILE_FRACTION_BITS));
 }
 
-static double power_of_ten(int exponent)
-{
-    double power = 1;
-    for (int i = 0; i < exponent; i++) {
-        power *= 10;
-    }
-    return power;
-}
-
 /*
  * Returns the number with the fewest digits in [low, high); of several, the nearest to the middle.
  */
@@ -75,9 +67,9 @@ static double roundest(double low, double high)
         return low;
     }
     double middle = (low + high) / 2;
-    /* Start with a power of ten that is larger than both bounds. */
+    /* Start with a power of ten that is larger than both bounds: at most 10^22. */
     for (int exponent = (ilogb(high) + 1) * 3 / 10 + 1; exponent >= -EXACT_POWER_MAX; exponent--) {
-        double power = power_of_ten(exponent < 0 ? -exponent : exponent);
+        double power = exact_powers[exponent < 0 ? -exponent : exponent];
         double v =
             exponent < 0 ? ceil(middle * power - 0.5) / power : ceil(middle / power - 0.5) * power;
         if (v >= low && v < high) {

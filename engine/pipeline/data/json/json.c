@@ -214,13 +214,11 @@ static int add_key_string(struct buffer *b, const struct key_element *element, b
         mill_json_string(b, element->string.data, element->string.size);
         return 0;
     }
-    struct buffer plain;
-    buffer_init(&plain, LIMIT_KEY_BYTES_MAX);
+    OWNED_BUFFER plain = {.max = LIMIT_KEY_BYTES_MAX};
     int rc = key_unescape(element->string, &plain);
     if (rc == 0) {
         mill_json_string(b, plain.data, plain.size);
     }
-    buffer_deinit(&plain);
     return rc;
 }
 

@@ -141,20 +141,6 @@ static bool take_number(struct check_walk *w)
 
 static bool take_value(struct check_walk *w, int depth);
 
-static bool take_array(struct check_walk *w, int depth)
-{
-    w->at++;
-    if (is_next(w, ']')) {
-        return true;
-    }
-    do {
-        if (!take_value(w, depth)) {
-            return false;
-        }
-    } while (is_next(w, ','));
-    return take(w, ']', "no , or ] after an element");
-}
-
 static bool take_member(struct check_walk *w, int depth)
 {
     skip_blanks(w);
@@ -164,32 +150,29 @@ static bool take_member(struct check_walk *w, int depth)
     return take_string(w) && take(w, ':', "no : after a name") && take_value(w, depth);
 }
 
-static bool take_object(struct check_walk *w, int depth)
+static bool take_container(struct check_walk *w, int depth)
 {
-    w->at++;
-    if (is_next(w, '}')) {
+    bool is_object = *w->at++ == '{';
+    char closing = is_object ? '}' : ']';
+    if (is_next(w, closing)) {
         return true;
     }
     do {
-        if (!take_member(w, depth)) {
+        if (!(is_object ? take_member(w, depth) : take_value(w, depth))) {
             return false;
         }
     } while (is_next(w, ','));
-    return take(w, '}', "no , or } after a member");
+    return take(w, closing, is_object ? "no , or } after a member" : "no , or ] after an element");
 }
 
 static bool take_value(struct check_walk *w, int depth)
 {
     skip_blanks(w);
-    char c = next_byte(w);
-    if ((c == '{' || c == '[') && depth == LIMIT_JSON_DEPTH_MAX) {
-        return fail(w, "nested deeper than 64");
-    }
-    switch (c) {
+    switch (next_byte(w)) {
     case '{':
-        return take_object(w, depth + 1);
     case '[':
-        return take_array(w, depth + 1);
+        return depth == LIMIT_JSON_DEPTH_MAX ? fail(w, "nested deeper than 64")
+                                             : take_container(w, depth + 1);
     case '"':
         return take_string(w);
     case 't':
@@ -203,19 +186,17 @@ static bool take_value(struct check_walk *w, int depth)
 
 const char *json_check_syntax(struct slice text, size_t *at)
 {
+    *at = 0;
+    if (text.size == 0) {
+        return "it is empty";
+    }
     struct check_walk w = {.at = text.data, .end = text.data + text.size};
-    *at = 0;
-    if (text.size == 0 || !take_value(&w, 0)) {
-        *at = (size_t)(w.at - text.data);
-        return text.size == 0 ? "it is empty" : w.wrong;
+    if (take_value(&w, 0)) {
+        skip_blanks(&w);
+        w.wrong = w.at < w.end ? "extra text after the value" : NULL;
     }
-    skip_blanks(&w);
-    *at = (size_t)(w.at - text.data);
-    if (w.at < w.end) {
-        return "extra text after the value";
-    }
-    *at = 0;
-    return NULL;
+    *at = w.wrong == NULL ? 0 : (size_t)(w.at - text.data);
+    return w.wrong;
 }
 
 const char *json_check(struct slice text, size_t *at)

@@ -13,7 +13,6 @@
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
 #define EXACT_DIGITS_MAX  15
-#define EXACT_POWER_MAX   22   /* 10^22 is the last power of ten that a double holds */
 #define PLAIN_MIN         1e-4 /* smaller numbers are written with an exponent */
 #define COPY_BYTES        64
 
@@ -135,9 +134,9 @@ static struct mill_cell whole_number(const struct decimal *d)
     return (struct mill_cell){.kind = MILL_INT64, .i64 = (int64_t)(0 - d->digits)};
 }
 
-static const double exact_powers[EXACT_POWER_MAX + 1] = {
-    1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,  1e8,  1e9,  1e10, 1e11,
-    1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
+const double exact_powers[EXACT_POWER_MAX + 1] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
+                                                  1e8,  1e9,  1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
+                                                  1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
 
 /* Both factors are exact, so one operation rounds once: to the nearest. */
 static bool exact_number(const struct decimal *d, double *v)

@@ -7,6 +7,10 @@
 #include "base/bytes.h"
 #include "base/ffi.h"
 
+#define EXACT_POWER_MAX 22 /**< 10^22 is the last power of ten that a double holds */
+
+extern const double exact_powers[EXACT_POWER_MAX + 1]; /**< of ten */
+
 /** @param token  without blanks around it
  *  @return NUMBER, INT64, UINT64, or BAD with the reason. `known` is 0 if the engine surely writes
  *          the value as this text; else json_spelling.h can tell */

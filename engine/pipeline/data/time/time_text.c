@@ -21,22 +21,12 @@
 
 const char time_text_none[] = "no time";
 
-struct cursor {
-    const char *at;
-    const char *end;
-};
-
-static bool at_end(const struct cursor *c)
+static bool at_end(const struct date_cursor *c)
 {
     return c->at == c->end;
 }
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static inline bool take_two(struct cursor *c, int *value)
+static inline bool take_two(struct date_cursor *c, int *value)
 {
     if (c->end - c->at < 2) {
         return false;
@@ -48,7 +38,7 @@ static inline bool take_two(struct cursor *c, int *value)
     return tens <= 9 && ones <= 9;
 }
 
-static inline bool take_year(struct cursor *c, int *year)
+static inline bool take_year(struct date_cursor *c, int *year)
 {
     int century = 0;
     bool is_one = take_two(c, &century) && take_two(c, year);
@@ -56,23 +46,23 @@ static inline bool take_year(struct cursor *c, int *year)
     return is_one;
 }
 
-static inline bool take(struct cursor *c, char byte)
+static inline bool take(struct date_cursor *c, char byte)
 {
     bool is_there = !at_end(c) && *c->at == byte;
     c->at += is_there;
     return is_there;
 }
 
-static inline bool take_either(struct cursor *c, char one, char other)
+static inline bool take_either(struct date_cursor *c, char one, char other)
 {
     return take(c, one) || take(c, other);
 }
 
 /* Only the first three digits count. */
-static inline bool take_fraction(struct cursor *c, int *ms)
+static inline bool take_fraction(struct date_cursor *c, int *ms)
 {
     int digits = 0;
-    for (int weight = 100; !at_end(c) && is_digit(*c->at); c->at++, digits++, weight /= 10) {
+    for (int weight = 100; !at_end(c) && date_is_digit(*c->at); c->at++, digits++, weight /= 10) {
         *ms += weight * (*c->at - '0');
     }
     return digits > 0;
@@ -81,7 +71,7 @@ static inline bool take_fraction(struct cursor *c, int *ms)
 /* --- the forms that programs write most --- */
 
 /* hh:mm, with seconds and a fraction when they are there. */
-static inline __attribute__((always_inline)) bool take_clock(struct cursor *c, struct civil *t)
+static inline __attribute__((always_inline)) bool take_clock(struct date_cursor *c, struct civil *t)
 {
     if (!take_two(c, &t->hour) || !take(c, ':') || !take_two(c, &t->minute)) {
         return false;
@@ -94,7 +84,8 @@ static inline __attribute__((always_inline)) bool take_clock(struct cursor *c, s
 }
 
 /* Takes the rest of the text, which must be empty or an offset. */
-static inline __attribute__((always_inline)) bool take_offset(struct cursor *c, struct civil *t)
+static inline __attribute__((always_inline)) bool take_offset(struct date_cursor *c,
+                                                              struct civil *t)
 {
     if (at_end(c)) {
         return true;
@@ -120,7 +111,7 @@ static inline __attribute__((always_inline)) bool take_offset(struct cursor *c, 
     return at_end(c) && hour <= 23 && minute <= 59;
 }
 
-static bool read_iso(struct cursor c, struct civil *t)
+static bool read_iso(struct date_cursor c, struct civil *t)
 {
     if (!take_year(&c, &t->year) || !take(&c, '-') || !take_two(&c, &t->month) || !take(&c, '-') ||
         !take_two(&c, &t->day)) {
@@ -132,7 +123,7 @@ static bool read_iso(struct cursor c, struct civil *t)
 }
 
 /* Takes a month's name and the slash after it. */
-static bool take_month_name(struct cursor *c, int *month)
+static bool take_month_name(struct date_cursor *c, int *month)
 {
     static const char names[] = "Jan/Feb/Mar/Apr/May/Jun/Jul/Aug/Sep/Oct/Nov/Dec/";
     for (int i = 0; i < 12 && c->end - c->at >= 4; i++) {
@@ -145,7 +136,7 @@ static bool take_month_name(struct cursor *c, int *month)
     return false;
 }
 
-static bool read_access_log(struct cursor c, struct civil *t)
+static bool read_access_log(struct date_cursor c, struct civil *t)
 {
     t->has_clock = true;
     return take_two(&c, &t->day) && take(&c, '/') && take_month_name(&c, &t->month) &&
@@ -154,7 +145,7 @@ static bool read_access_log(struct cursor c, struct civil *t)
 
 bool time_text_read_usual(struct slice text, struct civil *t)
 {
-    struct cursor c = {.at = text.data, .end = text.data + text.size};
+    struct date_cursor c = {.at = text.data, .end = text.data + text.size};
     return text.size > 4 && c.at[4] == '-'
                ? read_iso(c, t)
                : text.size > 2 && c.at[2] == '/' && read_access_log(c, t);
@@ -212,19 +203,19 @@ double time_text_about_s(const struct time_text *found, enum time_way *way)
 }
 
 /* Digits, a point and more digits; a minus before them. */
-static bool take_number(struct cursor c, double *number)
+static bool take_number(struct date_cursor c, double *number)
 {
     bool is_negative = take(&c, '-');
     const char *start = c.at;
     uint64_t whole = 0;
-    for (; !at_end(&c) && is_digit(*c.at) && whole <= INT64_MAX / 10; c.at++) {
+    for (; !at_end(&c) && date_is_digit(*c.at) && whole <= INT64_MAX / 10; c.at++) {
         whole = 10 * whole + (uint64_t)(*c.at - '0');
     }
     bool has_whole = c.at > start;
     double fraction = 0;
     if (has_whole && take(&c, '.')) {
         start = c.at;
-        for (double weight = 0.1; !at_end(&c) && is_digit(*c.at); c.at++, weight /= 10) {
+        for (double weight = 0.1; !at_end(&c) && date_is_digit(*c.at); c.at++, weight /= 10) {
             fraction += weight * (*c.at - '0');
         }
         has_whole = c.at > start;
@@ -326,7 +317,7 @@ static const char *read_any(struct slice text, const struct mill_time_form *form
     }
     *t = (struct civil){.year = 0};
     found->is_number =
-        take_number((struct cursor){text.data, text.data + text.size}, &found->number);
+        take_number((struct date_cursor){text.data, text.data + text.size}, &found->number);
     return found->is_number || time_text_read_usual(text, t) ? NULL : read_other(text, form, t);
 }
 
@@ -388,7 +379,7 @@ static bool has_other_word(struct slice text, size_t at)
 /* 2024-05-13,10:00 is two fields if commas separate them; May 13, 2024, 10:00 is one field. */
 static bool has_next_column(struct slice text, size_t at)
 {
-    return at + 1 < text.size && text.data[at] == ',' && is_digit(text.data[at + 1]);
+    return at + 1 < text.size && text.data[at] == ',' && date_is_digit(text.data[at + 1]);
 }
 
 /*

@@ -6,10 +6,6 @@
 
 #define EXPONENT_MAX 1000000000 /* more than a row has digits */
 
-const double table_powers_of_ten[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
-                                      1e8,  1e9,  1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
-                                      1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
-
 static inline bool is_digit(const char *at, const char *end)
 {
     return at < end && *at >= '0' && *at <= '9';
@@ -89,10 +85,10 @@ static bool is_printed_as(double v, uint64_t digits)
 /* A long double has three more digits than a double, which mostly avoids printing the number. */
 static bool surely_rounds_to(double v, uint64_t digits, int64_t exponent)
 {
-    if (exponent > 0 || exponent < -TABLE_PLACES_MAX || digits >= UINT64_C(100000000000000000)) {
+    if (exponent > 0 || exponent < -EXACT_POWER_MAX || digits >= UINT64_C(100000000000000000)) {
         return false;
     }
-    long double scaled = (long double)v * (long double)table_powers_of_ten[-exponent];
+    long double scaled = (long double)v * (long double)exact_powers[-exponent];
     /* The product is rounded by at most 2^-8. */
     return fabsl(scaled - (long double)(int64_t)digits) < 0.496L;
 }

@@ -8,11 +8,9 @@
 #include <float.h>
 
 #include "base/bytes.h"
+#include "pipeline/data/json/json_number.h"
 
 #define TABLE_SHORT_DIGITS UINT64_C(1000000000000000) /**< a double keeps any smaller digits */
-#define TABLE_PLACES_MAX   22 /**< 10^22 is the last power of ten that a double holds */
-
-extern const double table_powers_of_ten[TABLE_PLACES_MAX + 1];
 
 /** Its value is digits * 10^exponent. */
 struct table_number {
@@ -45,12 +43,12 @@ bool table_number_differs(const struct table_number *n, double v);
 static inline bool table_number_divide(uint64_t digits, uint32_t places, double *v)
 {
     if (digits < TABLE_SHORT_DIGITS) { /* both are exact, so it is rounded once */
-        *v = (double)(int64_t)digits / table_powers_of_ten[places];
+        *v = (double)(int64_t)digits / exact_powers[places];
         return true;
     }
 #if LDBL_MANT_DIG == 64
     /* Rounding twice is wrong only if the first result lies halfway between two doubles. */
-    long double wide = (long double)(int64_t)digits / (long double)table_powers_of_ten[places];
+    long double wide = (long double)(int64_t)digits / (long double)exact_powers[places];
     uint64_t mantissa = 0;
     memcpy(&mantissa, &wide, sizeof mantissa);
     *v = (double)wide;

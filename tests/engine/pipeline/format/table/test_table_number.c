@@ -35,7 +35,7 @@ static void digits_are_lost_if_printf_gives_others(void **state)
         struct table_number n;
         double quotient = 0;
         assert_true(table_number_read((struct slice){text, strlen(text)}, &n));
-        if (n.exponent <= 0 && n.exponent >= -TABLE_PLACES_MAX &&
+        if (n.exponent <= 0 && n.exponent >= -EXACT_POWER_MAX &&
             table_number_divide(n.digits, (uint32_t)-n.exponent, &quotient)) {
             assert_true(quotient == v);
         }
