@@ -16,6 +16,16 @@ struct slice csv_columns_keep(struct csv_columns *c, struct slice text)
     return (struct slice){copy, text.size};
 }
 
+static int32_t find_exact(const struct column_names *names, struct slice name)
+{
+    for (uint32_t i = 0; i < names->count; i++) {
+        if (slice_equal(names->items[i], name)) {
+            return (int32_t)i;
+        }
+    }
+    return -1;
+}
+
 static struct column_names keep_names(struct csv_columns *c, const struct column_names *names)
 {
     struct slice *copies = arena_alloc(&c->kept, (names->count + 1) * sizeof *copies);
@@ -25,14 +35,17 @@ static struct column_names keep_names(struct csv_columns *c, const struct column
     return (struct column_names){copies, names->count};
 }
 
+/* The exact name comes before one that is only alike. @return -1: the list has neither */
+static int32_t place_of(const struct column_names *names, struct slice name)
+{
+    int32_t same = find_exact(names, name);
+    return same >= 0 ? same : column_names_index(names, name);
+}
+
 bool csv_columns_note_read(struct csv_columns *c, struct slice name)
 {
-    for (uint32_t i = 0; i < c->read_count; i++) {
-        if (slice_equal(c->reads[i], name)) {
-            return false;
-        }
-    }
-    if (c->read_count == CSV_READS_MAX) {
+    const struct column_names noted = {c->reads, c->read_count};
+    if (c->read_count == CSV_READS_MAX || find_exact(&noted, name) >= 0) {
         return false;
     }
     c->reads[c->read_count++] = csv_columns_keep(c, name);
@@ -41,23 +54,10 @@ bool csv_columns_note_read(struct csv_columns *c, struct slice name)
 
 /* --- names and types --- */
 
-static bool has_spelling(const struct csv_columns *c, struct slice name)
-{
-    for (uint32_t i = 0; i < c->spellings.count; i++) {
-        if (slice_equal(c->spellings.items[i], name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Returns the script's spelling of a name, if the script has only a different spelling. */
 static struct slice spell(const struct csv_columns *c, struct slice name)
 {
-    if (c->spellings.count == 0 || has_spelling(c, name)) {
-        return name;
-    }
-    int32_t i = column_names_index(&c->spellings, name);
+    int32_t i = place_of(&c->spellings, name);
     return i >= 0 ? c->spellings.items[i] : name;
 }
 
@@ -134,10 +134,9 @@ static struct slice unquote(const struct csv_field *field, char *into)
 {
     size_t size = field->text.size;
     if (field->has_marks) {
-        char *plain = memory_alloc(size);
+        OWNED char *plain = memory_alloc(size);
         size = csv_unquote(field, plain);
         memcpy(into, plain, size);
-        memory_free(plain);
     } else {
         memmove(into, field->text.data, size);
     }
@@ -187,16 +186,6 @@ void csv_columns_set(struct csv_columns *c, struct slice line, const struct csv_
 
 /* --- a line with the names that the script gives --- */
 
-static int32_t place_of(const struct csv_columns *c, struct slice name)
-{
-    for (uint32_t i = 0; i < c->known.count; i++) {
-        if (slice_equal(c->known.items[i], name)) {
-            return (int32_t)i;
-        }
-    }
-    return column_names_index(&c->known, name);
-}
-
 enum csv_head_order csv_columns_compare(const struct csv_columns *c, struct slice line,
                                         const struct csv_dialect *dialect, struct csv_field *values)
 {
@@ -209,7 +198,7 @@ enum csv_head_order csv_columns_compare(const struct csv_columns *c, struct slic
     uint32_t named = 0;
     bool is_moved = false;
     for (uint32_t i = 0; i < count && i < LIMIT_COLUMNS_MAX; i++) {
-        int32_t place = place_of(c, values[i].text);
+        int32_t place = place_of(&c->known, values[i].text);
         if (place >= 0 && !is_named[place]) {
             is_named[place] = true;
             named++;
@@ -226,7 +215,7 @@ void csv_columns_order(struct csv_columns *c, const struct csv_field *values)
 {
     c->count = 0;
     for (uint32_t i = 0; i < c->known.count; i++) {
-        add(c, c->known.items[values == NULL ? i : (uint32_t)place_of(c, values[i].text)]);
+        add(c, c->known.items[values == NULL ? i : (uint32_t)place_of(&c->known, values[i].text)]);
     }
 }
 
@@ -282,9 +271,7 @@ void csv_columns_init(struct csv_columns *c, const struct csv_options *options)
     c->form.has_null = options->dialect.null.data != NULL;
     c->spellings = keep_names(c, &options->spellings);
     c->known = keep_names(c, &options->columns);
-    for (uint32_t i = 0; i < c->known.count; i++) {
-        add(c, c->known.items[i]);
-    }
+    csv_columns_order(c, NULL);
     for (uint32_t i = 0; i < options->reads.count; i++) {
         (void)csv_columns_note_read(c, options->reads.items[i]);
     }

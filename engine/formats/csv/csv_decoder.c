@@ -373,8 +373,7 @@ static enum decoder_result read_repeat(struct csv_decoder *c, struct slice row, 
         return DECODER_BAD;
     }
     if (c->columns.count == 1 && !has_mark) {
-        csv_head_notice_row(c, "a row looks like the header", row,
-                            "it is read as a record, so filter it out if it is not data");
+        csv_head_notice_row(c, "a row looks like the header", row, CSV_FILTER_IT);
         return DECODER_RECORD;
     }
     if (!has_mark && !c->is_influx) {

@@ -195,12 +195,8 @@ static void order_columns(struct csv_decoder *c, struct slice first)
     }
 }
 
-static struct slice first_line(const struct csv_format *form, struct slice text)
+static struct slice first_line(struct slice rows)
 {
-    if (form->head.data != NULL) {
-        return form->head;
-    }
-    struct slice rows = {text.data + form->rows_at, text.size - form->rows_at};
     const char *end = rows.size == 0 ? NULL : memchr(rows.data, '\n', rows.size);
     return strip_line_end(rows.data, end == NULL ? rows.size : (size_t)(end + 1 - rows.data));
 }
@@ -219,8 +215,8 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
     size_t mark = utf8_mark_size(text);
     text = slice_after(text, mark);
     bool is_certain = csv_format_find(text, &hints, &c->form);
-    c->header_at =
-        c->form.head.data == NULL ? SIZE_MAX : mark + (size_t)(c->form.head.data - text.data);
+    struct slice head = c->form.head;
+    c->header_at = head.data == NULL ? SIZE_MAX : mark + (size_t)(head.data - text.data);
     c->dialect = c->given;
     c->dialect.separator = c->form.separator;
     c->dialect.is_padded = c->form.is_padded;
@@ -228,15 +224,14 @@ bool csv_head_set_format(struct csv_decoder *c, struct slice text)
     c->w3c_names = (char)c->form.separator;
     c->is_judged = false;
     c->remark[0] = '\0';
-    c->has_json = c->names_in_header && is_json(c->form.head);
+    c->has_json = c->names_in_header && is_json(head);
     if (c->names_in_header) {
-        struct slice head = c->form.head;
         bool is_cut = mark + text.size >= LIMIT_HEADER_BYTES && head.data != NULL &&
                       head.data + head.size == text.data + text.size;
         csv_head_set_columns(c, head, c->form.separator);
         c->columns.wrong = is_cut ? "a first line of more than 1 MiB" : c->columns.wrong;
     } else if (text.size > 0) {
-        order_columns(c, first_line(&c->form, text));
+        order_columns(c, head.data != NULL ? head : first_line(slice_after(text, c->form.rows_at)));
     }
     remark_on_form(c, text);
     note_first_lines(c, text);
@@ -290,22 +285,24 @@ void csv_head_give_remark(struct csv_decoder *c)
 
 void csv_head_judge(struct csv_decoder *c)
 {
-    bool is_ready = c->form.has_rows && !c->is_judged;
-    c->is_judged = c->is_judged || is_ready;
-    if (is_ready && c->has_json) {
+    if (!c->form.has_rows || c->is_judged) {
+        return;
+    }
+    c->is_judged = true;
+    if (c->has_json) {
         decoder_refuse(&c->base.base, "it has JSON and no columns; format = \"json\" reads it");
-    } else if (is_ready && c->form.rival != 0) {
+    } else if (c->form.rival != 0) {
         refuse_unclear(c);
-    } else if (is_ready && c->names_in_header) {
+    } else if (c->names_in_header) {
         judge_columns(c);
     }
-    if (is_ready && c->doubt[0] != '\0') {
+    if (c->doubt[0] != '\0') {
         decoder_refuse(&c->base.base, "%s", c->doubt);
     }
-    if (is_ready && c->remark[0] != '\0' && c->base.base.notice[0] == '\0') {
+    if (c->remark[0] != '\0' && c->base.base.notice[0] == '\0') {
         csv_head_give_remark(c);
     }
-    if (is_ready && c->lacks_null && c->base.base.notice[0] == '\0') {
+    if (c->lacks_null && c->base.base.notice[0] == '\0') {
         static const char text[] = "\\N is a string here; null = \"\\\\N\" reads it as no value";
         decoder_notice(&c->base.base, sizeof text, "%s", text);
     }
@@ -320,14 +317,6 @@ void csv_head_notice_row(struct csv_decoder *c, const char *before, struct slice
                    (int)utf8_cut(row, LINE_SHOWN), row.data, after);
 }
 
-static void notice_row(struct csv_decoder *c, const char *kind, struct slice row)
-{
-    decoder_notice(
-        &c->base.base, strlen("a row looks like ") + strlen(kind),
-        "a row looks like %s: \"%.*s\"; it is read as a record, so filter it out if it is not data",
-        kind, (int)utf8_cut(row, LINE_SHOWN), row.data);
-}
-
 /* Check only the first and the last row of a piece, so that there is no cost per record. */
 void csv_head_judge_rows(struct csv_decoder *c)
 {
@@ -340,15 +329,13 @@ void csv_head_judge_rows(struct csv_decoder *c)
         return;
     }
     size_t size = (size_t)(end - c->rows);
-    const char *first_end = memchr(c->rows, '\n', size);
     const char *before_last = memrchr(c->rows, '\n', size);
     const char *at = before_last == NULL ? c->rows : before_last + 1;
-    struct slice first =
-        strip_line_end(c->rows, first_end == NULL ? size : (size_t)(first_end + 1 - c->rows));
+    struct slice first = first_line((struct slice){c->rows, size});
     struct slice last = {at, (size_t)(end - at)};
     if (csv_row_is_total(last, &c->dialect)) {
-        notice_row(c, "a total", last);
+        csv_head_notice_row(c, "a row looks like a total", last, CSV_FILTER_IT);
     } else if (c->head != NULL && csv_row_has_units(first, &c->dialect)) {
-        notice_row(c, "units", first);
+        csv_head_notice_row(c, "a row looks like units", first, CSV_FILTER_IT);
     }
 }

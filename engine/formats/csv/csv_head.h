@@ -14,6 +14,8 @@
 #include "pipeline/format/named_decoder.h"
 #include "pipeline/format/w3c.h"
 
+#define CSV_FILTER_IT "it is read as a record, so filter it out if it is not data"
+
 struct csv_decoder {
     struct named_decoder base; /* first */
     struct csv_columns columns;
