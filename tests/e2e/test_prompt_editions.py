@@ -67,6 +67,12 @@ def test_a_refusal_of_wrong_rows_is_a_warning(place, code, text):
     typed(place, code).exits(0).says(text)
 
 
+@pytest.mark.gate
+def test_the_first_edition_warns_of_a_captured_variable_too(place):
+    code = "local n = 0\nrows:map(function() n = n + 1 return n end)"
+    typed(place, code, 1).exits(0).says('warning: map assigns to the captured variable "n": each')
+
+
 def saved(place, code, edition):
     return typed(place, f'{code}\nexplain()\nsave "saved.lua"', edition)
 

@@ -56,10 +56,13 @@ end
 ---@param spec table
 ---@return string[]
 local function warnings_of(plan, spec)
-   local list = mistakes.warnings(plan, spec)
-   if not editions.is_strict(plan.job.edition) then return list end
-   for _, text in ipairs(require("tidemill.tools.lint").refusals_at_prompt(spec, plan)) do
+   local list, lint = mistakes.warnings(plan, spec), require "tidemill.tools.lint"
+   local is_strict = editions.is_strict(plan.job.edition)
+   for _, text in ipairs(is_strict and lint.refusals_at_prompt(spec, plan) or {}) do
       list[#list + 1] = text
+   end
+   for _, text in ipairs(is_strict and {} or lint.captured_warnings(plan)) do
+      list[#list + 1] = text:gsub(" %(line %d+%):", ":")
    end
    return list
 end
