@@ -15,11 +15,13 @@ local function with(name, f) return setmetatable({}, { [name] = f }) end
 local function aside(f, ...) return coroutine.wrap(f)(...) end
 ]]
 local MODULE = "local n = 0 return { n = 0, count = function() n = n + 1 return n end }"
+local PLUGIN = "require('m').n = 7 return { twice = function(x) return 2 * x end }"
+local ROWS = "local R = {} for i = 1, 20000 do R[i] = { n = 0 } end "
 
 --- @return boolean has_state, string warnings
 local function try(setup, body, second)
    local spec = { path = "job.lua", args = {}, overrides = {},
-      modules = { m = { path = "m.lua", text = MODULE } },
+      modules = { m = { path = "m.lua", text = MODULE }, p = { path = "p.lua", text = PLUGIN } },
       text = ("%s %s job:queue_stream({}):map(function(e) %s end):map(function(e) %s end)\z
          :print() return job"):format(HEAD, setup, body, second or "return e") }
    local plan = half.with_own_strings(launch.plan, spec)
@@ -78,6 +80,20 @@ for _, way in ipairs {
    { "n", "require 'm'", "return require('m').count()" },
    { "T", "", "return T", "return bump(e)" },
    { "T", "", "return { of = T.deep }", "table.insert(e.of, 1) return #e.of" },
+   { "W", "local W = setmetatable({ n = 0 }, { __mode = 'k' })", "return aside(bump, W)" },
+   { "W", "local W = setmetatable({ { n = 0 } }, { __mode = 'k' })", "return W[1]",
+      "return bump(e)" },
+   { "T", "T.sum = mill.decimal('0.5')",
+      "return aside(function(t) t.sum = t.sum + 1 return t.sum end, T)" },
+   { "m", "", "return bump(require 'm')" },
+   { "n", "", "return require('m').count()" },
+   { "R", ROWS, "return aside(bump, R[19999])" },
+   { "R", ROWS, "local k = 19999 + e.n return R[k]", "return bump(e)" },
+   { "R", ROWS .. "R[20000].of = { n = 0 }", "return R[19999 + e.n].of", "return bump(e)" },
+   { "R", ROWS .. "R[20000].n = { n = 0 }", "return bump(e.own or R[19999 + e.n].n)" },
+   { "T", ROWS .. "R[20000].f = function() return bump(T) end", "return R[19999 + e.n].f()" },
+   { "R", "local R = {} for i = 1, 200000 do R[i] = 0 end",
+      "return aside(function(t) t[199999] = t[199999] + 1 return t[199999] end, R)" },
 } do
    it(("noticed: %s %s"):format(way[2], way[3]), function()
       local has_state, said = try(unpack(way, 2))
@@ -102,6 +118,12 @@ for _, way in ipairs {
    { "local re = mill.regex('(a+)')", "return aside(function() return re:match('baa') end)" },
    { "", "return aside(function() return #mill.json.encode(T) + math.floor(os.time()) end)" },
    { "local weak = setmetatable({ {} }, { __mode = 'v' })", "return aside(type, weak)" },
+   { "local W = setmetatable({ [{}] = 1, { 2 } }, { __mode = 'kv' })", "return aside(type, W)" },
+   { ROWS .. "R[20000] = setmetatable({ {} }, { __mode = 'v' })", "return aside(type, R)" },
+   { ROWS, "return aside(function() return R[20000].n end)" },
+   { ROWS, "return { n = R[e.n].n }", "return bump(e)" },
+   { "", "return require('m').n" },
+   { "", "return require('p').twice(e.n)" },
    { "", "return load('return 1')()" },
    { "", "return { n = T.n }", "return bump(e)" },
 } do

@@ -23,6 +23,7 @@ local M = {}
 ---@field changes_tables boolean? it may change a table that it has not made
 ---@field reads_clock boolean?
 ---@field reads_side_table boolean?
+---@field reads_sample boolean? it reads a table so large that only some members were looked at
 ---@field prints boolean?
 ---@field is_complete boolean otherwise the code is too large, and the call may do more
 ---@field frames tidemill.Frame[] for analyses that need more; none for a function of the library
@@ -66,6 +67,7 @@ end
 ---@param site tidemill.Site that has a change
 ---@param target tidemill.Object of a variable
 local function note_doubted(effects, site, target)
+   effects.may_be_outer = effects.may_be_outer or target.is_sample
    for _, value in ipairs(target.values) do
       if type(value) == "table" then effects.doubted[value] = M.describe(site, target.variable) end
    end
@@ -97,6 +99,7 @@ end
 ---@param object tidemill.Object
 local function note_loaded(effects, object)
    effects.reads_side_table = effects.reads_side_table or object.is_side_table
+   effects.reads_sample = effects.reads_sample or object.is_sample
    for _, value in ipairs(object.values) do
       local effect = library.effect_of(value)
       effects.reads_clock = effects.reads_clock or effect.reads_clock

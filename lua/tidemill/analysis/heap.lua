@@ -36,6 +36,7 @@ M.ANY = ANY
 ---@field variable tidemill.Variable? it is the value of this variable, or a part of it
 ---@field may_be_table boolean? with a variable; a coroutine counts too
 ---@field is_side_table boolean?
+---@field is_sample boolean? it is a member of a large table, or a part of one; it may be any value
 ---@field parent tidemill.Object? with a variable: the object that it was first read from
 ---@field site tidemill.Site? where that happened
 
@@ -133,6 +134,7 @@ local function note_member(part, t, key)
       if count == MEMBERS_MAX or count > 0 and #part.values >= MEMBERS_MAX then
          if type(value) == "function" then M.overflows = M.overflows + 1 end
          M.note(part, nil)
+         part.is_sample = true
          break
       end
       if type(own_key) == "table" then M.note(part, own_key) end
@@ -169,6 +171,7 @@ local function read_part(site, object, key, into, is_inherited)
    local part = site.parts[object.variable]
       or M.new { variable = object.variable, parent = object, site = site }
    site.parts[object.variable] = part
+   part.is_sample = part.is_sample or object.is_sample
    local has_any = false
    for _, value in ipairs(object.values) do
       local is_found, handler = look_up(part, value, key)

@@ -194,10 +194,17 @@ local function has_writer(reached)
    return false
 end
 
---- Whether it is tame, or would be if its tables were fewer.
+--- Whether it is tame, or would be if its tables were fewer. Where the analysis has seen only a
+--- sample of a table, the other members must lead to no further function.
 ---@return boolean
 function Summary:only_reads()
-   return self.f ~= nil and not (self:effects().may_be_outer or has_writer((reach(self.f, true))))
+   if not self.f or self:effects().may_be_outer then return false end
+   local reached, followed = reach(self.f, true), {}
+   for _, frame in ipairs(self:effects().frames) do followed[frame.callee.code] = true end
+   for value in pairs(self:effects().reads_sample and reached or {}) do
+      if library.is_of_script(value) and not followed[value] then return false end
+   end
+   return not has_writer(reached)
 end
 
 --- A function is *tame* if it surely changes no variable. Then its arguments and results do not
@@ -212,31 +219,6 @@ function Summary:tame()
       prints = prints or library.is_of_script(value) and names_print(value)
    end
    return reached, not (prints or self:effects().prints)
-end
-
----@param sets tidemill.Tuple
----@return boolean
-local function has_captured_table(sets)
-   for _, objects in ipairs(sets) do
-      for _, object in ipairs(objects) do
-         if object.variable and type(object.values[1]) == "table" then return true end
-      end
-   end
-   return false
-end
-
---- Whether it may return a table of a variable, store one, or give one to an unknown function.
---- Of a large table, only a sample of the members counts.
----@return boolean
-function Summary:hands_on()
-   for _, frame in ipairs(self:effects().frames) do
-      if not frame.caller and has_captured_table(frame.results) then return true end
-      for _, site in ipairs(frame.sites) do
-         local given = site.change and { site.change.values } or site.may_change and site.operands
-         if given and has_captured_table(given) then return true end
-      end
-   end
-   return false
 end
 
 --- Whether it has one parameter, and uses nothing else but constants, and captured numbers, strings

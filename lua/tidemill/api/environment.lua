@@ -176,7 +176,8 @@ end
 
 local modules_by_require = setmetatable({}, { __mode = "kv" })
 
---- If a value is a script's `require`, the modules that it has loaded, by name.
+--- If a value is a script's `require`, the modules that it has loaded, by name. It adds each
+--- further one by an assignment, which compile/watch.lua intercepts.
 ---@param value any
 ---@return table<string, any>?
 function M.modules_of(value) return modules_by_require[value] end
@@ -196,7 +197,11 @@ local function make_require(spec, env, mill, loaded)
       local text, path = spec.find_module(name)
       local was_in_rock, is_rock = is_in_rock, not text and not path
       if is_rock then text, path = require("tidemill.api.rocks").find(spec, name, is_in_rock) end
-      if not text then return (require_outside(spec, name, path)) end
+      if not text then
+         local module = require_outside(spec, name, path)
+         loaded[name] = module
+         return module
+      end
       script_text.check(text, path)
       local chunk, err = load(text, "@" .. path, "t", env)
       if not chunk then error(err, 0) end

@@ -1,5 +1,8 @@
 --- Watches, in a worker, the variables of which the analysis cannot tell whether a function changes
 --- them (captured.lua). One that has changed gets its warning while the job runs.
+---
+--- Nothing is copied. Each table is hashed in pieces, and each batch hashes a few pieces again.
+local C = require("tidemill.abi").C
 local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
 local doubts = require "tidemill.api.doubts"
@@ -7,40 +10,55 @@ local environment = require "tidemill.api.environment"
 local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
 local inputs = require "tidemill.api.inputs"
+local is_exact = require("tidemill.values.numbers").is_exact
 local library = require "tidemill.analysis.library"
+local merged = require("tidemill.values.collections").merged
 local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
 jit.off(true, true) -- its traces would compete with those of the job's loops
 
-local MEMBERS_PER_BATCH = 4096 -- that are compared, on average
-local PLACE_COST = 8 -- members, which take as long as reading a place
+local BYTES_PER_BATCH = 32768 -- that are hashed, on average; also the size of a piece
+local PIECE_COST = 128 -- bytes, which take as long as beginning a piece
 local PLACES_MAX = 10000 -- only the nearest are watched
-local COPIES_MAX = 1e5 -- members; the further ones are only counted
+local ROW_MAX = 1000 -- members of a row, with those of the tables in it
+local TEXT_MAX = 256 -- bytes; a longer string counts by its address
+
+-- The first members of the nearest tables get their own places, even if they are rows. So a table
+-- that several variables lead to gets one warning, and one that many rows share is hashed once.
+local NEAR_PLACES, NEAR_MEMBERS = 2000, 100
 
 local TOO_LARGE = "%s captures tables that the job may change, and they are too large to watch in "
    .. "full, so a change may get no warning; keep state with map_with_state"
 
 local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 
---- A table, a variable or a coroutine, with what it held at the start.
+--- A *place* is a table, a variable or a coroutine. A *row* is a small table that has no place, and
+--- is hashed as a part of the table that holds it.
 ---@class tidemill.Watched
 ---@field read fun(): table gives what it holds now
 ---@field text string|false the warning; false if it is known to change
 ---@field label string of the operator that reaches it
----@field copy table
----@field count integer
----@field metatable table?
+---@field kept table? the members of a weak table, so that the collector leaves them
+
+--- Some members of a place, in the order of `next`. That order lasts while the table is unchanged.
+---@class tidemill.Piece
+---@field place tidemill.Watched
+---@field after any the key before them
+---@field hash number
+---@field round integer see tidemill.Watch
 
 ---@class tidemill.Watch
 ---@field places tidemill.Watched[]
----@field seen table<any, true> the values, and the ids of variables, that need no further place
+---@field pieces tidemill.Piece[]
+---@field explored integer the number of places whose members are known
+---@field round integer grows with each module that is loaded while the job runs
+---@field seen table<any, integer> the values that count by their address, and from which round on
+---@field variables table<string, true> the ids of those that have a place
 ---@field reported table<any, true> the tables, and the ids of variables, that are known to change
----@field copies number of members, in all places
----@field summary_of fun(f: any): tidemill.Summary
----@field suspects table<string, true> the labels and warnings of the places that a write may hit
----@field cut table<string, true> the labels of those that a limit has cut off
+---@field cut table<string, true> the labels of the places that a limit has cut off
+---@field buffer string.buffer for the bytes of a piece
 local Watch = {}
 Watch.__index = Watch
 
@@ -64,28 +82,31 @@ local function progress_of(value)
    return list
 end
 
---- Note that a limit keeps a place from being watched in full.
----@param label string
----@param text string|false
-function Watch:note_cut(label, text)
-   if text and (self.suspects[label] or self.suspects[text]) then self.cut[label] = true end
+---@param t table
+---@return boolean
+local function is_weak(t)
+   local metatable = debug.getmetatable(t)
+   return metatable ~= nil and rawget(metatable, "__mode") ~= nil
+end
+
+--- Whether a value is hashed by its content, and leads to no other.
+---@param value any
+---@return boolean
+local function is_scalar(value)
+   local kind = type(value)
+   return kind == "number" or kind == "string" and #value <= TEXT_MAX or kind == "boolean"
 end
 
 ---@param read fun(): table
 ---@param label string
 ---@param text string|false
 function Watch:add_place(read, label, text)
-   if #self.places == PLACES_MAX then return self:note_cut(label, text) end
-   local held, copy, count = read(), {}, 0
-   for key, value in next, held do
-      count = count + 1
-      -- A large table leaves room for the others.
-      if count <= (COPIES_MAX - self.copies) / 2 then copy[key] = value end
+   if #self.places == PLACES_MAX then
+      self.cut[label] = true
+      return
    end
-   if count > (COPIES_MAX - self.copies) / 2 then self:note_cut(label, text) end
-   self.copies = self.copies + math.min(count, (COPIES_MAX - self.copies) / 2)
-   table.insert(self.places, { read = read, label = label, text = text, copy = copy, count = count,
-      metatable = debug.getmetatable(held) })
+   local kept = is_weak(read()) and merged(read()) or nil
+   table.insert(self.places, { read = read, label = label, text = text, kept = kept })
 end
 
 ---@param id string as in tidemill.Variable
@@ -93,8 +114,8 @@ end
 ---@param label string
 ---@param read fun(): table gives a list of its value
 function Watch:add_variable(id, name, label, read)
-   if self.seen[id] then return end
-   self.seen[id] = true
+   if self.variables[id] then return end
+   self.variables[id] = true
    local text = label .. " " .. captured.text_of { how = "has seen a change of", name = name }
    self:add_place(read, label, not self.reported[id] and text)
 end
@@ -125,12 +146,35 @@ function Watch:add_function(f, label)
    end
 end
 
---- Whether only the script changes a table. The engine's objects have caches, and the collector
---- empties a weak table.
----@param t table
+--- Whether a function is running twice in the current coroutine.
+---@param f function
 ---@return boolean
-local function is_plain(t)
-   return not (fingerprint.is_ours(t) or rawget(debug.getmetatable(t) or {}, "__mode"))
+local function is_nested(f)
+   local count, level = 0, 1
+   while debug.getinfo(level, "f") do
+      count, level = count + (debug.getinfo(level, "f").func == f and 1 or 0), level + 1
+   end
+   return count > 1
+end
+
+--- Add the modules that a script's `require` has loaded. A later one is added before its first use,
+--- but not while another module is being loaded, which may set it up.
+---@param loader function the `require`
+---@param modules table<string, any>
+---@param label string
+function Watch:add_modules(loader, modules, label)
+   local function add_all()
+      for name, module in pairs(modules) do
+         self:add_variable("module " .. name, name, label, function() return { module } end)
+      end
+   end
+   add_all()
+   setmetatable(modules, { __newindex = function(_, name, module)
+      rawset(modules, name, module)
+      if is_nested(loader) then return end
+      add_all()
+      self:explore()
+   end })
 end
 
 ---@param value any
@@ -138,55 +182,46 @@ end
 ---@param text string|false
 function Watch:add_value(value, label, text)
    local kind = type(value)
-   if kind ~= "table" and kind ~= "function" and kind ~= "thread" or self.seen[value] then
-      return
-   end
-   self.seen[value] = true
-   if kind == "table" and is_plain(value) then
+   if kind == "nil" or kind == "cdata" or is_scalar(value) or self.seen[value] then return end
+   self.seen[value] = self.round
+   local modules = environment.modules_of(value)
+   if kind == "table" and not fingerprint.is_ours(value) then -- the engine's objects have caches
       self:add_place(function() return value end, label, not self.reported[value] and text)
    elseif library.is_resumable(value) then
       self:add_place(function() return progress_of(value) end, label, text)
    elseif library.is_of_script(value) then
       self:add_function(value, label)
-   end
-   for name, module in pairs(environment.modules_of(value) or {}) do
-      self:add_variable("module " .. name, name, label, function() return { module } end)
+   elseif modules then
+      self:add_modules(value, modules, label)
    end
 end
 
---- Add the functions of a node that may give a captured table to an operator. Tables that are too
---- many to watch in full are left out, if a function only takes scalars from them.
----@param node table
----@param operator table that changes an argument
-function Watch:add_givers(node, operator)
-   local label = node == operator.node and operator.label or graph.label(node)
-   for _, f in ipairs(captured.functions_of(node)) do
-      local known = self.summary_of(f)
-      if node ~= operator.node and known:hands_on() then self.suspects[label] = true end
-      if known:hands_on() or known:tame() or not known:only_reads() then
-         self:add_value(f, label, false)
+--- Add the functions that may give a captured table to one that changes an argument: all before it,
+--- and in a stage the function itself.
+---@param operator table
+---@param taker function
+function Watch:add_givers(operator, taker)
+   for _, node in ipairs(inputs.up_to(operator.node)) do
+      local label = node == operator.node and operator.label or graph.label(node)
+      for _, f in ipairs(captured.functions_of(node)) do
+         if node ~= operator.node or node.stage or f ~= taker then
+            self:add_value(f, label, false)
+         end
       end
    end
 end
 
---- Add what an operator's function may change unnoticed. One that changes an argument may get a
---- captured table from any function before it.
+--- Add what an operator's function may change unnoticed.
 ---@param operator table
 ---@param known tidemill.Summary
 function Watch:add_doubts(operator, known)
    local effects = known:effects()
    for t, change in pairs(effects.doubted) do
       local text = captured.warning_of(change, operator, known.f)
-      self.suspects[text] = true
       self:add_value(t, operator.label, not self.reported[change.id] and text)
    end
-   if effects.may_be_outer and not (effects.outer[1] or next(effects.doubted)) then
-      self.suspects[operator.label] = true -- it may write anywhere
-   end
    if not known:only_reads() then self:add_value(known.f, operator.label, false) end
-   for _, node in ipairs(next(effects.changes) and inputs.up_to(operator.node) or {}) do
-      self:add_givers(node, operator)
-   end
+   if next(effects.changes) then self:add_givers(operator, known.f) end
 end
 
 --- Note the changes that the analysis has found: those are reported, or allowed as a cache.
@@ -201,13 +236,115 @@ function Watch:note_reported(known)
    for t in pairs(known:effects().written) do self.reported[t] = true end
 end
 
+--- Count down the members of a row, and add the values in it that cannot be a part of it.
+---@param value any
+---@param room integer
+---@param place tidemill.Watched that holds it
+---@return integer room what is left of it; negative if the value is too large for a row
+function Watch:add_row(value, room, place)
+   if is_scalar(value) then return room end
+   if type(value) ~= "table" or self.seen[value] or self.reported[value] or is_weak(value)
+      or fingerprint.is_ours(value) then
+      self:add_value(value, place.label, place.text)
+      return room
+   end
+   for key, member in next, value do
+      if room <= 0 then return -1 end
+      room = self:add_row(member, self:add_row(key, room - 1, place), place)
+   end
+   local metatable = debug.getmetatable(value)
+   return metatable and room >= 0 and self:add_row(metatable, room - 1, place) or room
+end
+
+--- Add the values that a place leads to.
+---@param place tidemill.Watched
+---@return boolean is_complete
+function Watch:add_members(place)
+   local held, count = place.read(), 0
+   local function add(value)
+      local is_near = count < NEAR_MEMBERS and #self.places < NEAR_PLACES
+      if not is_near and self:add_row(value, ROW_MAX, place) >= 0 then return true end
+      self:add_value(value, place.label, place.text)
+      return not self.cut[place.label]
+   end
+   for key, value in next, held do
+      if not (add(key) and add(value)) then return false end
+      count = count + 1
+   end
+   return add(debug.getmetatable(held))
+end
+
+--- Write a value into the buffer. A row that has grown beyond its room is cut off.
+---@param value any
+---@param room integer as in add_row
+---@param round integer
+---@return integer room
+function Watch:put(value, room, round)
+   local buffer = self.buffer
+   if is_scalar(value) then
+      buffer:encode(value)
+   elseif type(value) == "table" and (self.seen[value] or math.huge) > round and room >= 0 then
+      buffer:put("{")
+      for key, member in next, value do
+         if room < 0 then break end
+         room = self:put(member, self:put(key, room - 1, round), round)
+      end
+      buffer:put("}")
+      local metatable = debug.getmetatable(value)
+      if metatable then room = self:put(metatable, room - 1, round) end
+   elseif is_exact(value) then
+      buffer:encode(tostring(value))
+   else
+      buffer:putf("%p;", value)
+   end
+   return room
+end
+
+--- Hash the members of a piece as they are now. They stay in the buffer.
+---@param piece tidemill.Piece
+---@return number? hash nil if the key before them is gone
+---@return any last their last key; nil at the end of the table
+function Watch:hash(piece)
+   local held, buffer, round, last = piece.place.read(), self.buffer:reset(), piece.round, nil
+   if not rawequal(piece.after, nil) and rawequal(rawget(held, piece.after), nil) then return end
+   for key, value in next, held, piece.after do
+      self:put(key, ROW_MAX, round)
+      self:put(value, ROW_MAX, round)
+      if #buffer >= BYTES_PER_BATCH then
+         last = key
+         break
+      end
+   end
+   self:put(debug.getmetatable(held), ROW_MAX, round)
+   return C.mill_hash(buffer:ref()), last
+end
+
+--- Add all that the new places lead to, and then hash them.
+function Watch:explore()
+   local found = {}
+   while self.explored < #self.places do
+      self.explored = self.explored + 1
+      local place = self.places[self.explored]
+      if self:add_members(place) and place.text then found[#found + 1] = place end
+   end
+   local round = self.round
+   self.round = round + 1
+   for _, place in ipairs(found) do
+      local after
+      repeat
+         local piece = { place = place, after = after, round = round }
+         piece.hash, after = self:hash(piece)
+         table.insert(self.pieces, piece)
+      until rawequal(after, nil)
+   end
+end
+
 ---@param plan table
 ---@param summary_of fun(f: any): tidemill.Summary
----@return tidemill.Watched[] places with those that lead to others, and have no warning
----@return table<string, true> cut as in tidemill.Watch
-local function find_places(plan, summary_of)
-   local self = setmetatable({ places = {}, seen = {}, reported = {}, copies = 0,
-      summary_of = summary_of, suspects = {}, cut = {} }, Watch)
+---@return tidemill.Watch
+local function new_watch(plan, summary_of)
+   local self = setmetatable({ places = {}, pieces = {}, explored = 0, round = 0, seen = {},
+      variables = {}, reported = {}, cut = {}, buffer = require("string.buffer").new() }, Watch)
    local uses = {}
    for _, operator in ipairs(plan.operators) do
       for _, f in ipairs(captured.functions_of(operator.node)) do
@@ -216,26 +353,21 @@ local function find_places(plan, summary_of)
    end
    for _, use in ipairs(uses) do self:note_reported(use[2]) end
    for _, use in ipairs(uses) do self:add_doubts(use[1], use[2]) end
-   for _, place in ipairs(self.places) do -- the list grows
-      self:add_value(place.metatable, place.label, place.text)
-      for key, value in next, place.copy do
-         self:add_value(key, place.label, place.text)
-         self:add_value(value, place.label, place.text)
-      end
-   end
-   return self.places, self.cut
+   self:explore()
+   return self
 end
 
----@param place tidemill.Watched
----@return boolean
-local function has_changed(place)
-   local held, count = place.read(), 0
-   for key, old in next, place.copy do
-      local is_nan = type(old) == "number" and old ~= old
-      if not (rawequal(old, rawget(held, key)) or is_nan) then return true end
+--- Warn if a piece has changed.
+---@param piece tidemill.Piece
+---@return integer cost in bytes
+function Watch:compare(piece)
+   local text = piece.place.text
+   if not text then return PIECE_COST end
+   if self:hash(piece) ~= piece.hash then
+      doubts.say(text, text)
+      piece.place.text = false
    end
-   for _ in next, held do count = count + 1 end
-   return count ~= place.count or not rawequal(debug.getmetatable(held), place.metatable)
+   return PIECE_COST + #self.buffer
 end
 
 --- Make the function that C calls between two batches, and after the last one.
@@ -243,24 +375,18 @@ end
 ---@param summary_of (fun(f: any): tidemill.Summary)? of summary.new_cache
 ---@return (fun(is_last: boolean?))? check nil if there is nothing to watch
 function M.make(plan, summary_of)
-   local watched, size, credit = {}, 0, 0
-   local places, cut = find_places(plan, summary_of or summary.of)
-   for _, place in ipairs(places) do
-      if place.text then watched[place], size = true, size + place.count + PLACE_COST end
-   end
-   return (next(watched) or next(cut)) and function(is_last)
-      for label in pairs(cut) do
-         doubts.say(TOO_LARGE:format(label), TOO_LARGE:format(label))
-         cut[label] = nil
+   local self, at, credit, said = new_watch(plan, summary_of or summary.of), 0, 0, {}
+   if not self.places[1] then return nil end
+   return function(is_last)
+      for label in pairs(self.cut) do
+         if not said[label] then doubts.say(TOO_LARGE:format(label), TOO_LARGE:format(label)) end
+         said[label] = true
       end
-      credit = credit + MEMBERS_PER_BATCH
-      if credit < size and not is_last then return end
-      credit = 0
-      for place in pairs(watched) do
-         if has_changed(place) then
-            doubts.say(place.text, place.text)
-            watched[place] = nil
-         end
+      credit = math.min(credit, 0) + BYTES_PER_BATCH
+      for _ = 1, #self.pieces do
+         if credit <= 0 and not is_last then return end
+         at = at % #self.pieces + 1
+         credit = credit - self:compare(self.pieces[at])
       end
    end
 end

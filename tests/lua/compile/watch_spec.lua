@@ -32,14 +32,24 @@ it("a write to another table, or of the same value, is not", function()
    assert.same({}, warnings("{ a = 1, b = 0 / 0 }", { { { t = {} }, "a", 2 }, { nil, "a", 1 } }))
 end)
 
-it("a large table is compared only now and then, and at the end", function()
-   local large, calls = "{} for i = 1, 409600 do T[i] = i end", { { nil, 1, 1 } }
-   for i = 2, 50 do calls[i] = { nil, 1, 0 } end
-   assert.matches("^map captures [^\n]* too large to watch[^\n]*$",
-      table.concat(warnings(large, calls), "\n"))
-   assert.equal(2, #warnings(large, { { nil, 0, 0, is_last = true } }))
-   for i = 51, 110 do calls[i] = { nil, 1, 0 } end
-   assert.equal(2, #warnings(large, calls))
+it("a large table is compared over many batches, and in full at the end", function()
+   local large, calls = "{} for i = 1, 409600 do T[i] = i end", {}
+   for i = 1, 50 do calls[i] = { nil, 409600, 0 } end
+   assert.same({}, warnings(large, calls))
+   assert.equal(1, #warnings(large, { { nil, 409600, 0, is_last = true } }))
+   assert.equal(1, #warnings(large, { { nil, "new", 0, is_last = true } }))
+   for i = 51, 250 do calls[i] = { nil, 409600, 0 } end
+   assert.equal(1, #warnings(large, calls))
+end)
+
+it("a table that has lost its members, or holds itself, is told of", function()
+   local large = "{} for i = 1, 20000 do T['k' .. i] = {} end"
+   for _, write in ipairs { "for k in pairs(s.t) do s.t[k] = nil end",
+      "for _, row in pairs(s.t) do row.a, row.b = row, row end" } do
+      local said = warnings(large, { { is_last = true } },
+         ("return function(own) local s = own or { t = T } %s end"):format(write))
+      assert.matches('the captured variable "T"', said[1], 1, true)
+   end
 end)
 
 local ROWS = "{} for i = 1, 20000 do T[i] = { a = i, tags = { i } } end"
@@ -52,9 +62,12 @@ it("a function that only reads is not watched, however many rows it has", functi
    end
 end)
 
-it("a limit is told of once, and only for a table that may be written", function()
+it("a limit is told of once, and rows do not count against it", function()
    local call = { { t = {} }, 1, 1 }
-   assert.equal(1, #warnings(ROWS, { call, call }))
+   local closures = "{} for i = 1, 20000 do T[i] = function() return i end end"
+   assert.matches("^map captures [^\n]* too large to watch[^\n]*$",
+      table.concat(warnings(closures, { call, call }), "\n"))
+   assert.same({}, warnings(ROWS, { call, call }))
    assert.same({}, warnings(ROWS, { call },
       "local c = {} return function(_, k) c[k] = c[k] or T[k].a end"))
 end)
