@@ -4,6 +4,7 @@
 --- a few records may not show it.
 ---
 --- A function that breaks a rule raises an error, whose text begins with M.BEGINS.
+local collections = require "tidemill.values.collections"
 local records = require "tidemill.values.records"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -89,10 +90,7 @@ local is_same
 
 --- Whether two tables have the same members.
 local function has_same(rule, p, q, made_of)
-   local names = {}
-   for name in pairs(p) do names[name] = true end
-   for name in pairs(q) do names[name] = true end
-   for name in pairs(names) do
+   for name in pairs(collections.merged(p, q)) do
       local inner = {}
       for i = 1, 3 do inner[i] = field(made_of[i], name) end
       if not is_same(rule, p[name], q[name], inner) then return false end

@@ -89,11 +89,7 @@ end
 local function stage_before(plan, segment)
    local input = segment.input.stands_for or segment.input -- of a dead letter: letters.lua
    if input.kind ~= "tee" then return input.kind == "groups" and input.node or nil end
-   for _, other in ipairs(plan.segments) do
-      if other.terminal.kind == "tee" and other.terminal.to == input.from then
-         return stage_before(plan, other)
-      end
-   end
+   return stage_before(plan, plan.tee_writers[input.from])
 end
 
 --- An expression: the key from which the record in hand has come. Returns nil if the record cannot

@@ -185,19 +185,12 @@ function M.describe_error(result, text, name, line_of)
    return line and M.point_at(message, line, find_word(line, message)) or message
 end
 
-local function line_at(text, number)
-   for line in (text .. "\n"):gmatch("([^\n]*)\n") do
-      number = number - 1
-      if number == 0 then return line end
-   end
-end
-
 --- An error of a script, with its line and a caret below the message's own lines.
 ---@param texts table the text of each file, by the path that messages have
 function M.point_into(message, texts)
    for path, text in pairs(texts) do
       local _, at, number = message:find(path:gsub("%p", "%%%0") .. ":(%d+): ")
-      local line = at and line_at(text, tonumber(number))
+      local line = at and collections.lines(text)[tonumber(number)]
       if line and line:find("%S") then
          return M.point_at(message, line, find_word(line, message:sub(at + 1)))
       end

@@ -73,11 +73,9 @@ local function is_silenced(lines, code, number)
    return false
 end
 
-local function split_lines(text) return collections.matches(text .. "\n", "([^\n]*)\n") end
-
 local function find(script, rules, left_out)
    local found, seen, lines = {}, {}, {}
-   for path, text in pairs(script.texts) do lines[path] = split_lines(text) end
+   for path, text in pairs(script.texts) do lines[path] = collections.lines(text) end
    local function report(code, place, text)
       local one = { path = place.path, line = place.line, code = code, text = text }
       one.key = ("%s:%09d:%s:%s"):format(one.path, one.line, code, text)
@@ -114,7 +112,7 @@ end
 local function stands(script, spec, finding)
    local place = script.place_of(finding)
    local text = script.texts[place.path] or ""
-   if is_silenced(split_lines(text), finding.lint_code, place.line) then return false end
+   if is_silenced(collections.lines(text), finding.lint_code, place.line) then return false end
    finding.text = ("%s (if it is meant, add -- lint: ignore %s)"):format(editions.text_of(finding),
       finding.lint_code)
    if place.path == spec.path or text:find(editions.MODULES[2], 1, true) then return true end

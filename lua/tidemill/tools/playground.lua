@@ -6,6 +6,7 @@
 --- and the entries. To show a stream, the session runs as a job that outputs this stream, on the
 --- beginning of its input, with its state in memory (docs/internals/prompt.md).
 local asking = require "tidemill.tools.playground.asking"
+local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local evaluation = require "tidemill.tools.evaluation"
@@ -301,11 +302,7 @@ function Playground:line_of(number, current)
    local texts = { self.begin, "" }
    for _, entry in ipairs(self.session.list) do texts[#texts + 1] = entry.text end
    texts[#texts + 1] = current
-   local at = 1
-   for line in (table.concat(texts, "\n") .. "\n"):gmatch("([^\n]*)\n") do
-      if at == number then return line end
-      at = at + 1
-   end
+   return collections.lines(table.concat(texts, "\n"))[number]
 end
 
 --- The session as a script that outputs a stream.

@@ -15,6 +15,7 @@
 ---     help(name)                      -> lines: what `?name` shows
 ---
 --- and what completion.lua wants.
+local collections = require "tidemill.values.collections"
 local completion = require "tidemill.tools.completion"
 local display = require "tidemill.tools.display"
 local engine = require "tidemill.engine"
@@ -62,11 +63,8 @@ local MESSAGE_MAX = 4000
 
 --- Print an error, and return false. The text may hold data, so control characters are escaped.
 function Prompt:fail(text)
-   local lines = {}
-   text = add_guess(self.world, text)
-   for line in (text:sub(1, MESSAGE_MAX) .. "\n"):gmatch("([^\n]*)\n") do
-      lines[#lines + 1] = inspect.clean(line)
-   end
+   local lines = collections.lines(add_guess(self.world, text):sub(1, MESSAGE_MAX))
+   for i, line in ipairs(lines) do lines[i] = inspect.clean(line) end
    io.stdout:flush()
    printing.coloured("stderr", self.screen.has_colours and RED, "error: ")
    io.stderr:write(table.concat(lines, "\n"), "\n")

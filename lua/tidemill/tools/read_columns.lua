@@ -3,6 +3,7 @@
 ---
 --- A column counts as read if its name comes after a dot, or is a string. This also finds reads in
 --- helper functions and after a shuffle.
+local collections = require "tidemill.values.collections"
 local tokens = require "tidemill.tools.tokens"
 
 local M = {}
@@ -69,8 +70,7 @@ end
 function M.narrow(files, texts)
    local words, result, dropped = words_of(texts), {}, {}
    for path, file in pairs(files) do
-      local options, types = {}, {}
-      for name, value in pairs(file.options) do options[name] = value end
+      local options, types = collections.merged(file.options), {}
       for name, kind in pairs(options.types or {}) do
          if is_read(words, name) then types[name] = kind else dropped[name] = true end
       end

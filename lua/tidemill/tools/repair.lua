@@ -1,5 +1,6 @@
 --- `tidemill reload --since` and `tidemill undo --repair`: the job goes on as if another script had
 --- run since some time. engine/command/repairing.h does the work.
+local collections = require "tidemill.values.collections"
 local comparison = require "tidemill.tools.comparison"
 local engine = require "tidemill.engine"
 local msgpack = require("tidemill.values.records").msgpack
@@ -69,10 +70,9 @@ end
 
 --- A stored version, as tidemill.compile.script takes it. @param values has set, option and allow
 local function spec_of(version, values)
-   local allow = {}
-   for _, name in ipairs(values.allow or {}) do allow[name] = true end
    return { path = version.path, canonical = version.path, text = version.text,
-      modules = version.modules, args = values.set, overrides = values.option, allow = allow }
+      modules = version.modules, args = values.set, overrides = values.option,
+      allow = collections.set_of(values.allow or {}) }
 end
 
 --- Format --set, --option and --allow as on a command line.

@@ -1,4 +1,5 @@
 --- `tidemill repl [job.lua]`: a playground for streams.
+local collections = require "tidemill.values.collections"
 local command_script = require "tidemill.tools.command_script"
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
@@ -55,8 +56,7 @@ end
 ---@param is_live boolean
 ---@return table world
 local function open_world(options, spec, is_live)
-   local allow, asked = {}, tonumber(options.edition)
-   for _, name in ipairs(options.allow) do allow[name] = true end
+   local allow, asked = collections.set_of(options.allow), tonumber(options.edition)
    local world = playground.new(spec, options.jit == "off", allow, nil, asked or is_live and 2 or 1)
    if asked and editions.MODULES[asked] ~= world.module then
       error(("--edition %d: %s requires %q, and the prompt follows its script; remove the option")

@@ -59,13 +59,6 @@ local function make_file_spec(options)
    return spec, err
 end
 
---- Add the stored values that the command line does not give.
-local function add_stored(given, stored)
-   for name, value in pairs(stored) do
-      if given[name] == nil then given[name] = value end
-   end
-end
-
 --- Go to a job's working folder. The job's user wrote that path, so root must be that user by now.
 ---@return string? data, string? err
 local function go_to_job(data)
@@ -105,7 +98,7 @@ local function make_stored_spec(options)
    spec.path, spec.modules = finding.script_of(data, stored.path), stored.modules
    spec.read_from = stored.path
    for _, field in ipairs { "args", "overrides", "allow" } do
-      add_stored(spec[field], stored[field])
+      spec[field] = collections.merged(stored[field], spec[field]) -- the command line wins
    end
    if options.is_withdrawn then
       spec.path = is_file_of(options.script, data, stored) and options.script or spec.path

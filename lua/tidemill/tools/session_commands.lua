@@ -42,12 +42,10 @@ run()                      starts that script; run "--once" exits at the end of 
 explain()                  shows how the last stream runs
 Tab completes, Ctrl-C interrupts, Ctrl-D exits]]
 
-local function split_lines(text) return collections.matches(text .. "\n", "([^\n]*)\n") end
-
 --- @param name string? what the help is about
 --- @return table lines
 function M.help(name)
-   if not name or name == "" then return split_lines(HELP) end
+   if not name or name == "" then return collections.lines(HELP) end
    return manual.lines(name) or { manual.not_found(name) }
 end
 
@@ -67,10 +65,8 @@ local function script_of(world, name)
 end
 
 local function spec_of(world, path, text)
-   local spec = { path = path, text = text, args = {}, overrides = {}, allow = {} }
-   for option, value in pairs(world.spec.args or {}) do spec.args[option] = value end
-   for option, value in pairs(world.spec.allow or {}) do spec.allow[option] = value end
-   return spec
+   return { path = path, text = text, args = collections.merged(world.spec.args), overrides = {},
+      allow = collections.merged(world.spec.allow) }
 end
 
 local function write_file(path, text, replaces)

@@ -11,6 +11,11 @@ function M.matches(text, pattern)
    return list
 end
 
+--- The lines of a text, without their ends. If the text ends with one, the last line is empty.
+---@param text string
+---@return string[]
+function M.lines(text) return M.matches(text .. "\n", "([^\n]*)\n") end
+
 ---@param list any[]|string or words with blanks between them
 ---@return table<any, true>
 function M.set_of(list)

@@ -3,6 +3,7 @@
 --- The session only ever runs with its rows captured, so that it leaves no trace at its sources.
 --- Its rows go to a draft. A second job reads the draft and writes the file with to_files, which
 --- syncs it. Both happen in a hidden folder beside the file, so that a rename publishes it.
+local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
 local engine = require "tidemill.engine"
 local format_kinds = require "tidemill.api.format_kinds"
@@ -31,8 +32,7 @@ local function fail(format, ...) error("export: " .. format:format(...), 0) end
 ---@param given table
 ---@return table options of to_files
 local function choose_options(path, given)
-   local chosen, ending = {}, (path:match("%.(%w+)$") or ""):lower()
-   for name, value in pairs(given) do chosen[name] = value end
+   local chosen, ending = collections.merged(given), (path:match("%.(%w+)$") or ""):lower()
    for _, name in ipairs(SPLITTING) do
       if chosen[name] then fail("writes one file, so it has no option %s", name) end
    end

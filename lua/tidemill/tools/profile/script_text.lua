@@ -1,5 +1,6 @@
 --- Searches the texts of a script and its modules for a profile's advice. Nothing is run.
 local bytecode = require "tidemill.analysis.bytecode"
+local collections = require "tidemill.values.collections"
 local jutil = require "jit.util"
 local shares = require "tidemill.tools.profile.shares"
 
@@ -47,11 +48,9 @@ end
 
 --- The number of the first line of a function that has a pattern.
 function M:find(path, f, pattern)
-   local info, number = jutil.funcinfo(f), 0
-   for text in shares.text_of(self.texts, path):gmatch("([^\n]*)\n?") do
-      number = number + 1
-      if number > info.lastlinedefined then return nil end
-      if number >= info.linedefined and text:find(pattern) then return number end
+   local info, lines = jutil.funcinfo(f), collections.lines(shares.text_of(self.texts, path))
+   for number = info.linedefined, math.min(info.lastlinedefined, #lines) do
+      if lines[number]:find(pattern) then return number end
    end
 end
 

@@ -1,4 +1,6 @@
 --- Adds up the samples of a profile: by the kind of work, by operator, and by line of the script.
+local collections = require "tidemill.values.collections"
+
 local M = {}
 
 --- Group samples by a key, and return a row for each group, the largest first.
@@ -48,10 +50,8 @@ function M.text_of(texts, path)
 end
 
 local function line_text(texts, path, number)
-   for line in (M.text_of(texts, path) or ""):gmatch("([^\n]*)\n?") do
-      number = number - 1
-      if number == 0 then return line:match("^%s*(.-)%s*$") end
-   end
+   local line = collections.lines(M.text_of(texts, path) or "")[number]
+   return line and line:match("^%s*(.-)%s*$")
 end
 
 --- Append the texts of a script and its modules to `versions`, unless they equal the last version.
