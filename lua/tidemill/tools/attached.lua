@@ -90,10 +90,6 @@ local function make_functions(data)
       if not now then error(err, 0) end
       print_answer(require("tidemill.tools.explain").show, command_script.stored_spec(now))
    end
-   function f.reload(script) print_answer(reload.main, { data = data }, { script = script }) end
-   function f.undo(number)
-      print_answer(reload.main, { data = data }, { stored = number or 2 })
-   end
    function f.history() print_answer(require("tidemill.tools.history").main, { data = data }) end
    return f
 end
@@ -130,23 +126,23 @@ local function add_commands(f, data, run_unsafe)
       if code == INTERRUPTED then error("stopped", 0) end
       if code > code_max then error(("%s has ended with exit code %d"):format(name, code), 0) end
    end
+   local function reload_here(request) print_answer(reload.main, { data = data }, request) end
    edits.add(f, data, run)
    function f.diff(script, given)
       if type(script) == "table" then script, given = nil, script end
       run("diff", given, 1, script and "--", script and tostring(script))
    end
-   local reload_plainly, undo_plainly = f.reload, f.undo
    function f.reload(script, given)
       if type(script) == "table" then script, given = nil, script end
       if script ~= nil and type(script) ~= "string" then
          error('reload: write reload("other.lua"), or reload { rebuild = true }', 0)
       end
-      if given == nil then return reload_plainly(script) end
+      if given == nil then return reload_here { script = script } end
       run("reload", given, 0, script and "--", script)
    end
    function f.undo(number, given)
       if type(number) == "table" then number, given = nil, number end
-      if given == nil then return undo_plainly(number) end
+      if given == nil then return reload_here { stored = number or 2 } end
       run("undo", given, 0, number and tostring(number))
    end
    function f.replay(key, given)

@@ -54,6 +54,17 @@ local function with_data(name, f, prepare)
    end
 end
 
+--- Take a script's path in place of the job's name, and find the job's data directory from it.
+---@param options table
+---@return string? err
+local function find_data_of_script(options)
+   local data, err = stored_data { script = options.job, data = options.data,
+      set = options.set or {}, option = options.option or {}, allow = {},
+      command = options.command }
+   options.script, options.data = options.job, data
+   return not data and err or nil
+end
+
 function commands.jobs(options)
    local module = options.cluster and "tidemill.tools.clusters" or "tidemill.tools.jobs"
    local code, text = require(module).main(options)
@@ -61,10 +72,16 @@ function commands.jobs(options)
    return code
 end
 
-for _, name in ipairs { "stats", "errors", "why", "peek", "trace" } do
-   commands[name] = with_data(name, function(options)
-      return require("tidemill.tools.looking")[name](options)
-   end)
+for module, functions in pairs {
+   looking = { stats = "stats", errors = "errors", why = "why", peek = "peek", trace = "trace" },
+   attached = { attach = "main" }, backups = { check = "check" }, history = { history = "main" },
+   replay = { replay = "main" },
+} do
+   for name, f in pairs(functions) do
+      commands[name] = with_data(name, function(options)
+         return require("tidemill.tools." .. module)[f](options)
+      end)
+   end
 end
 
 commands.state = with_data("state", function(options)
@@ -90,10 +107,6 @@ function commands.advance(options)
    return with_data("advance", require("tidemill.tools.advancing").main)(options)
 end
 
-commands.attach = with_data("attach", function(options)
-   return require("tidemill.tools.attached").main(options)
-end)
-
 function commands.health(options)
    local main = require("tidemill.tools.health").main
    return ((options.job or options.data) and with_data("health", main) or main)(options)
@@ -115,17 +128,12 @@ function commands.restore(options)
    return ending(require("tidemill.tools.backups").restore(options))
 end
 
-commands.check = with_data("check", function(options)
-   return require("tidemill.tools.backups").check(options)
-end)
-
 --- A script's path may replace the job's name.
 function commands.retry(options)
    if options.job and options.job:match("%.lua$") then
-      local data, err = stored_data { script = options.job, data = options.data, set = {},
-         option = {}, allow = {}, command = "retry" }
-      if not data then return ending(2, err) end
-      options.script, options.job, options.data = options.job, nil, data
+      local err = find_data_of_script(options)
+      if err then return ending(2, err) end
+      options.job = nil
    end
    return with_data("retry", require("tidemill.tools.retrying").main, function()
       options.texts = options.owner and options.script and named_script.read(options.script)
@@ -136,11 +144,9 @@ end
 --- A script's path may replace the job's name. With --data, the only argument is the script.
 function commands.cluster(options)
    if options.job and not options.script and options.job:match("%.lua$") then
-      local data, err = stored_data { script = options.job, data = options.data, set = options.set,
-         option = {}, allow = {}, command = "cluster" }
-      if not data then return ending(2, err) end
-      options.script = options.action == "adopt" and options.job or nil
-      options.job, options.data = nil, data
+      local err = find_data_of_script(options)
+      if err then return ending(2, err) end
+      options.job, options.script = nil, options.action == "adopt" and options.script or nil
    end
    return with_data("cluster", require("tidemill.tools.moving").main, function()
       options.script = options.owner and options.script and finding.absolute(options.script)
@@ -148,9 +154,6 @@ function commands.cluster(options)
    end)(options)
 end
 
-commands.history = with_data("history", function(options)
-   return require("tidemill.tools.history").main(options)
-end)
 --- Make the request of a reload or a diff. @return table? request, string? err
 local function reload_request(options)
    local request = { check = options.check, test = options.test, rebuild = options.rebuild,
@@ -169,10 +172,8 @@ end
 --- A script's path may replace the job's name.
 local function with_request(name, module, options)
    if options.job and not options.script and options.job:match("%.lua$") then
-      local data, err = stored_data { script = options.job, data = options.data, set = options.set,
-         option = options.option, allow = {}, command = name }
-      if not data then return ending(2, err) end
-      options.script, options.data = options.job, data
+      local err = find_data_of_script(options)
+      if err then return ending(2, err) end
    end
    local request, err = reload_request(options)
    return with_data(name, function()
@@ -188,10 +189,6 @@ function commands.reload(options)
 end
 
 function commands.diff(options) return with_request("diff", "comparison", options) end
-
-commands.replay = with_data("replay", function(options)
-   return require("tidemill.tools.replay").main(options)
-end)
 
 --- With --data, the only argument is the version's number.
 function commands.undo(options)

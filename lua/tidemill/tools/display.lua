@@ -14,28 +14,27 @@ local SAMPLES = format_kinds.code("samples")
 local mode, is_terminal = "table", false
 local first_notes = setmetatable({}, { __mode = "k" }) -- by a list of lines
 
---- The decoded rows, and the `fields_of` that grid.lua wants for them.
+--- The heads of the columns, and the values of each row. With `has_bounds`, a window takes two.
 ---@param texts string[]
----@return any[] rows
----@return fun(i: integer, object: table): string[] fields_of
-local function decode(texts)
+---@param shape string
+---@param has_bounds boolean?
+---@return string[] heads
+---@return any[][] cells
+local function cells_of(texts, shape, has_bounds)
    local rows = {}
    for i, text in ipairs(texts) do rows[i] = exact_rows.as_written(text) end
-   return rows, function(i, object) return grid.fields_in_order(texts[i], object) end
+   return grid.cells(rows, has_bounds and shape == "windows" and "bounds" or shape,
+      function(i, object) return grid.fields_in_order(texts[i], object) end)
 end
 
 ---@type table<string, fun(texts: string[], shape: string, width: integer): string[]>
 local MODES = {}
 
-function MODES.lines(texts, shape)
-   local rows, fields_of = decode(texts)
-   return grid.field_lines(grid.cells(rows, shape, fields_of))
-end
+function MODES.lines(texts, shape) return grid.field_lines(cells_of(texts, shape)) end
 
 --- A file or a pipe has no width. On a terminal, a table that would lose text gives way to lines.
 function MODES.table(texts, shape, width)
-   local rows, fields_of = decode(texts)
-   local heads, cells = grid.cells(rows, shape, fields_of)
+   local heads, cells = cells_of(texts, shape)
    local lines = grid.whole_lines(heads, cells, is_terminal and width or math.huge)
    return lines or grid.field_lines(heads, cells)
 end
@@ -48,8 +47,7 @@ function MODES.json(texts) return collections.merged(texts) end
 local function find_mode(name)
    local write = SAMPLES[name].table_lines
    return MODES[name] or write and function(texts, shape)
-      local rows, fields_of = decode(texts)
-      local heads, cells = grid.cells(rows, shape, fields_of, true)
+      local heads, cells = cells_of(texts, shape, true)
       return write(heads, cells, json.encode)
    end
 end

@@ -134,15 +134,17 @@ local function print_compiled(launch, sample, jit_off)
    if not ok then print_line("not run: %s", err) end
 end
 
+local function refuse(text)
+   io.stderr:write("tidemill: ", printing.visible(text), "\n")
+   return 2
+end
+
 --- Explain a script. @return integer exit code
 function M.show(spec, jit_off)
    spec.overrides.batch_bytes = spec.overrides.batch_bytes or SAMPLE
    spec.overrides.workers = "1"
    local ok, launch, plan = pcall(launch_module.prepare, spec)
-   if not ok then
-      io.stderr:write("tidemill: ", printing.visible(tostring(launch)), "\n")
-      return 2
-   end
+   if not ok then return refuse(tostring(launch)) end
    print_graph(plan)
    print_changes(plan)
    print_segments(plan)
@@ -153,10 +155,7 @@ end
 --- The command.
 function M.main(options)
    local spec, err = command_script.make_spec(options)
-   if not spec then
-      io.stderr:write("tidemill: ", printing.visible(err), "\n")
-      return 2
-   end
+   if not spec then return refuse(err) end
    return M.show(spec, options.jit == "off")
 end
 

@@ -82,8 +82,9 @@ local function add_place(cells, row, shape)
    return row[2]
 end
 
+--- The parameters are those of M.lines. The shape "bounds" is "windows" with two columns for each.
 --- @return table heads, table list of lists of values
-local function cut_into_cells(rows, shape, fields_of)
+function M.cells(rows, shape, fields_of)
    local heads = ({ records = {}, pairs = { "key" }, windows = { "key", "window" },
       bounds = { "key", "window_start", "window_end" } })[shape]
    local first, bodies, all_objects = #heads, {}, #rows > 0
@@ -106,14 +107,6 @@ local function cut_into_cells(rows, shape, fields_of)
    end
    if #names == 0 then heads[first + 1] = "value" end
    return heads, cells
-end
-
---- The heads of the columns, and the values of each row. The parameters are those of M.lines.
----@param has_bounds boolean? a window has two columns, for programs
----@return string[] heads
----@return any[][] cells
-function M.cells(rows, shape, fields_of, has_bounds)
-   return cut_into_cells(rows, has_bounds and shape == "windows" and "bounds" or shape, fields_of)
 end
 
 ---@param heads string[]
@@ -180,7 +173,7 @@ end
 --- @param fields_of function(i, value) -> list of names: the fields of row i in their order
 --- @return table lines, table names of the columns for which there was no room
 function M.lines(rows, shape, width, fields_of)
-   local heads, cells = cut_into_cells(rows, shape, fields_of)
+   local heads, cells = M.cells(rows, shape, fields_of)
    local texts = texts_of(heads, cells)
    local widths, count = measure(texts, width)
    return write_table(texts, cells, widths, count), { unpack(heads, count + 1) }

@@ -65,7 +65,7 @@ Answers.__index = Answers
 local function new_group() return { state = {}, past = {}, ask = {} } end
 
 --- An answer is {value =, question =, files = what must be kept open for it, make = the Lua text of
---- a function(job, value) that makes the call's result, is_stream = that is PAST_STREAM}.
+--- a function(job, value) that makes the call's result}.
 function M.new()
    return setmetatable({ kept = {}, unused = {}, now = new_group(), shown = {}, earlier = {} },
       Answers)
@@ -137,7 +137,7 @@ end
 function Answers:list_text(name)
    local texts = {}
    for i, answer in ipairs(self:all(name)) do
-      local make = answer.make or (answer.is_stream or name == "past") and M.PAST_STREAM or nil
+      local make = answer.make or name == "past" and M.PAST_STREAM or nil
       texts[i] = ("{ value = %s, make = %s }"):format(literal.write(answer.value), make)
    end
    return "{ " .. table.concat(texts, ", ") .. " }"

@@ -44,27 +44,20 @@ function M.files_of(name, example)
    return files
 end
 
---- Write a file, and make those folders above it that are not in `made`. @return true, or nil, err
-local function write(path, text, made)
-   for at in path:gmatch("()/") do
-      local folder = path:sub(1, at - 1)
-      if not made[folder] then
-         local ok, err = engine.make_folder(folder)
-         if not ok then return nil, err end
-         made[folder] = true
-      end
-   end
-   local err = require("tidemill.tools.launch").write_file(path, text)
-   return not err or nil, err
-end
-
----@param files table<string, string> texts by path
----@return string? err
+--- Write files, and make the folders above them. @return string? err
 local function write_all(files)
    local made = {}
    for path, text in pairs(files) do
-      local ok, err = write(path, text, made)
-      if not ok then return "new: " .. err end
+      for at in path:gmatch("()/") do
+         local folder = path:sub(1, at - 1)
+         if not made[folder] then
+            local ok, err = engine.make_folder(folder)
+            if not ok then return "new: " .. err end
+            made[folder] = true
+         end
+      end
+      local err = require("tidemill.tools.launch").write_file(path, text)
+      if err then return "new: " .. err end
    end
 end
 

@@ -269,26 +269,20 @@ local function run_script(options)
    end
 end
 
---- Run each script of a folder in a child process.
-local function run_folder(options)
-   local code, text = require("tidemill.tools.folder").main(options)
-   if text then message(text) end
-   return code, text
-end
-
---- Run a script as a child of run_folder. The parent restarts a child that fails.
-local function run_supervised(options)
-   engine.supervise(options.supervised, options.script:match("^(.*)/") or ".")
-   local code, text = run_once(options)
-   if text then message(text) end
-   return code, text
-end
-
 ---@return integer exit code, string? the message that was logged
+--- Run a script, or each script of a folder in a supervised child, which is restarted if it fails.
 local function run_any(options)
-   if options.supervised then return run_supervised(options) end
-   if not options.stored and engine.is_folder(options.script) then return run_folder(options) end
-   return run_script(options)
+   local run = run_once
+   if options.supervised then
+      engine.supervise(options.supervised, options.script:match("^(.*)/") or ".")
+   elseif not options.stored and engine.is_folder(options.script) then
+      run = require("tidemill.tools.folder").main
+   else
+      return run_script(options)
+   end
+   local code, text = run(options)
+   if text then message(text) end
+   return code, text
 end
 
 function M.main(options)

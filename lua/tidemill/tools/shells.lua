@@ -42,13 +42,11 @@ function makers.bash(made, commands)
    end))
 end
 
-function makers.zsh(made, commands)
-   for _, name in ipairs(commands) do
-      for _, command in ipairs(made._commands) do
-         for _, argument in ipairs(command._name == name and command._arguments or {}) do
-            -- argparse allows no blanks here
-            if argument._name == "job" then argument._choices = { "JOBS" } end
-         end
+function makers.zsh(made)
+   for _, command in ipairs(made._commands) do
+      for _, argument in ipairs(command._arguments) do
+         -- argparse allows no blanks here
+         if argument._name == "job" then argument._choices = { "JOBS" } end
       end
    end
    return (made:get_zsh_complete():gsub("%(JOBS%)", ("($(%s))"):format(NAMES)))

@@ -81,18 +81,12 @@ end
 
 local function print_corrections(operators)
    for _, o in ipairs(operators) do
-      if o.filled then
-         printing.line(("%s: %s filled"):format(printing.step(o),
-            printing.counted(o.filled, "row")))
+      local function line(number, noun, what)
+         printing.line(("%s: %s %s"):format(printing.step(o), printing.counted(number, noun), what))
       end
-      if (o.cut_gaps or 0) > 0 then
-         printing.line(("%s: %s reached the limit of fill_for"):format(printing.step(o),
-            printing.counted(o.cut_gaps, "gap")))
-      end
-      if o.corrections then
-         printing.line(("%s: %s corrected"):format(printing.step(o),
-            printing.counted(o.corrections, "result")))
-      end
+      if o.filled then line(o.filled, "row", "filled") end
+      if (o.cut_gaps or 0) > 0 then line(o.cut_gaps, "gap", "reached the limit of fill_for") end
+      if o.corrections then line(o.corrections, "result", "corrected") end
    end
 end
 

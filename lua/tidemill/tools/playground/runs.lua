@@ -72,8 +72,6 @@ end
 ---@param wanted SampleWish
 ---@return table found
 local function take(world, prepared, wanted)
-   local before_run = world.attached and world.attached.before_run
-   if before_run then before_run(prepared.plan) end
    wanted.is_whole = prepared.spec.overrides.batch_bytes == sample.WHOLE_BATCH
    local found = sample.take(prepared.launch, prepared.plan, world.jit_off, wanted)
    found.warnings = warnings_of(prepared.plan, prepared.spec)
