@@ -60,8 +60,7 @@ local function hash_of(f)
          texts[#texts + 1] = text_of((select(2, debug.getupvalue(reached, i))))
       end
    end
-   local text = table.concat(texts, " ")
-   return ("%.0f"):format(abi.C.mill_hash(text, #text))
+   return fingerprint.hash(table.concat(texts, " "))
 end
 
 --- More than hash_of tells apart, whose results stores have: also jumps, the contents of table

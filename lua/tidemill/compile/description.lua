@@ -81,12 +81,6 @@ local function every_of(node)
    return node.every or 0
 end
 
---- What a stage keeps of the values of a key.
-local function describe_values(described, node)
-   described.combine = node.combine or "lua"
-   described.has_seal = node.combine == "lua" and not node.ranked
-end
-
 --- What the dead letters of a stage depend on (engine/pipeline/script/letters/).
 ---@param described table
 ---@param node table
@@ -153,7 +147,8 @@ local function describe_stage(plan, node)
    described.global = described.global or node.global
    described.spread = described.spread or "keys"
    described.reads_changes = node.reads_changes
-   describe_values(described, node.reads_changes and {} or node)
+   local combine = not node.reads_changes and node.combine
+   described.combine, described.has_seal = combine or "lua", combine == "lua" and not node.ranked
    describe_letters(described, node)
    described.settings.may_mean_history = node.may_mean_history
    describe_times(described, plan, node)

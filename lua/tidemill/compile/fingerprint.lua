@@ -37,7 +37,7 @@ local function is_ours(t)
    return false
 end
 
-M.is_library, M.is_ours = is_library, is_ours
+M.hash, M.is_library, M.is_ours = hash, is_library, is_ours
 
 local Walk = { left = MEMBERS_MAX, depth_max = DEPTH_MAX }
 Walk.__index = Walk

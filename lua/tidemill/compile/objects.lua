@@ -215,6 +215,12 @@ local function field(w, object, name)
    return w:upvalue(name .. object.node.id, { kind = "object", object = object, field = name })
 end
 
+--- An expression: the call of `make` or `put` for the object in hand.
+local function call_of(w, object, name)
+   return ("%s(%s)"):format(field(w, object, name), table.concat(
+      { object.of_view and "i, generation" or "0, 0", unpack(object.variables) }, ", "))
+end
+
 --- Call the function that computes the values; the script's own for records with other fields.
 local function write_call(w, object)
    local found, node = object.found, object.node
@@ -230,9 +236,8 @@ local function write_call(w, object)
    w:add("if %s(i) then %s", field(w, object, "ready"), call)
    if found.names and found.count > 0 then -- mill.with copies tables and views, or fails
       w:constant("is_table", is_table)
-      w:add("if is_table(%s) then %s = %s(i, generation, %s) end",
-         table.concat(object.variables, ") or is_table("), object.table, field(w, object, "make"),
-         variables)
+      w:add("if is_table(%s) then %s = %s end", table.concat(object.variables, ") or is_table("),
+         object.table, call_of(w, object, "make"))
    end
    w:add("else %s = %s(%s) end", object.table, w:function_of(node), w.new_view)
 end
@@ -303,18 +308,14 @@ end
 --- An expression: the object in hand as a table.
 function M.table_of(w)
    local object = w.object
-   local made = ("%s(%s)"):format(field(w, object, "make"),
-      table.concat({ object.of_view and "i, generation" or "0, 0", unpack(object.variables) },
-         ", "))
+   local made = call_of(w, object, "make")
    return ("(%s or %s)"):format(object.table or "nil", made)
 end
 
 --- Write the object in hand to an output.
 function M.write_output(w, output)
    local object = w.object
-   local put = ("%s(%s)"):format(field(w, object, "put"),
-      table.concat({ object.of_view and "i, generation" or "0, 0", unpack(object.variables) },
-         ", "))
+   local put = call_of(w, object, "put")
    if not object.table then return w:add(put) end
    w:add("if %s then %s(%s) else %s end", object.table, w:upvalue("out" .. output,
       { kind = "output", output = output, keyed = false, windowed = false }), object.table, put)

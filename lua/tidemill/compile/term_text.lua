@@ -1,7 +1,7 @@
 --- Writes terms (terms.lua) for people, and hashes them for the store.
-local abi = require "tidemill.abi"
 local characters = require "tidemill.values.characters"
 local computed = require "tidemill.compile.computed"
+local fingerprint = require "tidemill.compile.fingerprint"
 local rooms = require "tidemill.api.rooms"
 local terms = require "tidemill.compile.terms"
 local traversal = require "tidemill.values.traversal"
@@ -35,10 +35,7 @@ end
 
 ---@param parts string[]
 ---@return string
-local function hash(parts)
-   local text = table.concat(parts, "\0")
-   return ("%.0f"):format(abi.C.mill_hash(text, #text))
-end
+local function hash(parts) return fingerprint.hash(table.concat(parts, "\0")) end
 
 ---@param value any
 ---@return string

@@ -15,7 +15,11 @@ local similar = require "tidemill.api.similar"
 local source_fields = require "tidemill.tools.mistakes.source_fields"
 local tokens = require "tidemill.tools.tokens"
 
+local types_of = source_fields.types_of
+
 local M = {}
+
+M.find_wrong_fields = source_fields.check_strictly
 
 ---@class tidemill.Mistake
 ---@field line string such as "job.lua:7"
@@ -41,17 +45,6 @@ end
 -- --- options of times ---
 
 local TIME_OPTIONS = { "zone", "time_format", "year", "unit" }
-
---- The types that a source gives its fields, by their plain names.
-local function types_of(given)
-   local types, time_field = {}, format_kinds.can(given.format).time_field
-   if time_field then types[time_field] = "time" end
-   for name, kind in pairs(given.types or {}) do types[read_columns.plain(name)] = kind end
-   for name, kind in (given.layout or ""):gmatch("<([^<>:]*):(%a+)>") do
-      types[read_columns.plain(name)] = kind
-   end
-   return types
-end
 
 local function has_times(types)
    for _, kind in pairs(types) do
@@ -224,13 +217,6 @@ function M.find_unknown_functions(job, report)
    end
 end
 
---- T102 and T117 for what only v2 refuses: a rule for tools/lint.lua.
----@param script table
----@param report function
-function M.find_wrong_fields(script, report)
-   source_fields.check_strictly(script, types_of, report)
-end
-
 ---@param plan table
 ---@param spec table
 ---@return tidemill.Mistake[]
@@ -247,7 +233,7 @@ function M.find(plan, spec)
          add(list, node, ("%s: %s"):format(graph.label(node), text), lint_code)
       end
       parameters.check(node, report)
-      source_fields.check_types(node, types_of, report)
+      source_fields.check_types(node, report)
    end
    for _, source in ipairs(plan.sources) do
       check_name_pattern(source.node, list)

@@ -14,8 +14,6 @@ local M = {}
 
 local COMPUTES = { ADD = true, SUB = true, MUL = true, DIV = true, MOD = true }
 
----@alias tidemill.TypesOf fun(options: table): table<string, string> by the fields' plain names
-
 ---@class tidemill.Instruction
 ---@field field string? of the record, if it reads one
 
@@ -25,6 +23,17 @@ local COMPUTES = { ADD = true, SUB = true, MUL = true, DIV = true, MOD = true }
 ---@field list table[] its instructions
 ---@field given table the options of the source
 ---@field types table<string, string>? nil unless fields without a type are texts
+
+--- The types that a source gives its fields, by their plain names.
+function M.types_of(given)
+   local types, time_field = {}, format_kinds.can(given.format).time_field
+   if time_field then types[time_field] = "time" end
+   for name, kind in pairs(given.types or {}) do types[plain(name)] = kind end
+   for name, kind in (given.layout or ""):gmatch("<([^<>:]*):(%a+)>") do
+      types[plain(name)] = kind
+   end
+   return types
+end
 
 --- Whether an instruction reads or sets a field of a parameter, and does not fetch a method.
 ---@param list table[]
@@ -52,16 +61,15 @@ local function instructions_of(f, register)
 end
 
 ---@param node table
----@param types_of tidemill.TypesOf
 ---@return tidemill.RecordReader[]
-local function readers_of(node, types_of)
+local function readers_of(node)
    local source, readers = node.input and fields.maker_of(node.input), {}
    if not (source and source.source and source.options.format) then return readers end
    local given, functions, key = source.options, parameters.functions_of(node)
    local can = format_kinds.can(given.format)
    for i, f in ipairs(functions) do
       readers[i] = { f = f, list = instructions_of(f, node.input.keyed and 1 - key or 0),
-         given = given, types = (can.has_types or can.takes_pattern) and types_of(given) or nil }
+         given = given, types = (can.has_types or can.takes_pattern) and M.types_of(given) or nil }
    end
    return readers
 end
@@ -128,10 +136,9 @@ end
 
 --- T117: a text never equals a number.
 ---@param node table
----@param types_of tidemill.TypesOf
 ---@param report tidemill.ReportMistake
-function M.check_types(node, types_of, report)
-   for _, reader in ipairs(readers_of(node, types_of)) do
+function M.check_types(node, report)
+   for _, reader in ipairs(readers_of(node)) do
       for _, ins in ipairs(reader.list) do
          local name, kind, constant = compared_by(reader, ins)
          if name and kind == "string" and type(constant) == "number" then
@@ -209,11 +216,10 @@ local function check_names(reader, place, report)
    for _, name in ipairs(field_names.of(reader.f)) do check(name, place) end
 end
 
---- What only v2 refuses.
+--- T102 and T117 for what only v2 refuses: a rule for tools/lint.lua.
 ---@param script table of tools/lint.lua
----@param types_of tidemill.TypesOf
 ---@param report function
-function M.check_strictly(script, types_of, report)
+function M.check_strictly(script, report)
    local makers = {} -- by a function's text: what makes its records; false if several steps do
    for _, node in ipairs(script.job.nodes) do
       for _, f in ipairs(node.input and parameters.functions_of(node) or {}) do
@@ -222,7 +228,7 @@ function M.check_strictly(script, types_of, report)
       end
    end
    for _, node in ipairs(script.job.nodes) do
-      for _, reader in ipairs(readers_of(node, types_of)) do
+      for _, reader in ipairs(readers_of(node)) do
          check_values(reader, report)
          if makers[text_of(reader.f)] or field_names.of(reader.f)[1] then
             check_names(reader, script.place_of(node), report)
