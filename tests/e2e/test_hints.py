@@ -34,6 +34,17 @@ def test_a_job_that_goes_on_says_it_once_and_not_of_a_field_that_came_late(place
     check_equal(unseen(end.err), [("fial", "fail")], "hints")
 
 
+@pytest.mark.gate
+@pytest.mark.parametrize("name, warnings", [("same", 0), ("count", 1)])
+def test_a_module_that_a_function_requires_first_is_watched(place, name, warnings):
+    place.write("lib/util.lua", "local M = { n = 0 } function M.same(x) return x end\n"
+                "function M.count() M.n = M.n + 1 return M.n end return M\n")
+    write(place, f'events:map(function(e) return require("util").{name}(e.t) end):to_stdout()')
+    end = place.run("run", "job.lua", "--once", "--allow", "require",
+                    env={"LUA_PATH": f"{place.folder}/lib/?.lua;;"}).exits(0)
+    check_equal(end.err.count('a change of the captured variable "util"'), warnings, "warnings")
+
+
 def test_tests_say_nothing_of_fields_that_their_records_lack(place):
     place.write("a.case", """== rare fields
 values:filter("rare"):to_stdout()
