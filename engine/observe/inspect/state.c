@@ -26,6 +26,9 @@ int state_look_open(struct state_look *l, struct store *store, const struct iden
     l->subject.is_brief = l->subject.is_raw = true;
     key_reader_init(&l->reader, store, member->number, l->subject.form->areas);
     state_shown_init(&l->shown);
+    if (l->subject.form->has_raw) { /* all records of a hot key may exceed the memory */
+        l->shown.value.max = LIMIT_CONTROL_ANSWER_BYTES;
+    }
     return rc;
 }
 
@@ -147,10 +150,6 @@ static int answer(struct store *store, const struct identity_set *members, uint3
     struct list l = {.states.max = into->max, .has_held = pack_has(request, "held")};
     int rc = state_look_open(&l.look, store, members, pack_find_text(request, "operator", ""), e);
     l.look.subject.is_raw = !pack_has(request, "readable");
-    const struct state_form *form = l.look.subject.form;
-    if (form != NULL && form->has_raw) { /* such a key may exceed the memory */
-        l.look.shown.value.max = into->max;
-    }
     l.look.reader.skipped_shards = SHARDS_ALL & ~shards;
     rc = rc == 0 ? add_states(&l, request, e) : rc;
     if (rc == 0) {

@@ -100,10 +100,34 @@ static void states_are_found_by_key(void **state)
     buffer_deinit(&answer);
 }
 
+/* The route /state has no answer of its own to take a bound from. */
+static void a_look_at_a_hot_key_of_a_join_stops_at_the_size_of_an_answer(void **state)
+{
+    struct run *x = *state;
+    run_write(x, "in/a", "1\n2\n3\n4\n5\n6\n7\n8\n9\n");
+    looking_step(x, false,
+                 "local s = job:text_file_stream('FOLDER/in')"
+                 ":event_time(function(l) return tonumber(l) end, { unit = 'ms' })"
+                 ":map_to_pair(function(l) return 1, l:rep(2000000) end)\n"
+                 "s:join(s:filter(function() return false end), { within = '1h' })"
+                 ":to_files('FOLDER/out')");
+    const struct job *job = &x->runner.now->job;
+    struct state_look l;
+    struct key_state k;
+    assert_int_equal(state_look_open(&l, job->data->store, &job->identities, slice_of(""), NULL),
+                     0);
+    assert_int_equal(key_reader_next(&l.reader, &k, NULL), 1);
+    assert_int_equal(state_look_show(&l, &k, NULL), MILL_ELIMIT);
+    state_look_close(&l);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(states_are_found_by_key, run_begin_test, run_end_test),
+        cmocka_unit_test_setup_teardown(
+            a_look_at_a_hot_key_of_a_join_stops_at_the_size_of_an_answer, run_begin_test,
+            run_end_test),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }
