@@ -24,7 +24,7 @@
         search_low;                                                                                \
     })
 
-/** The index of the last of those items; 0 if there is none. */
+/** The index of the last item that meets the condition. It is also 0 if no item meets it. */
 #define SEARCH_LAST(i, count, condition) search_last_of(SEARCH_COUNT(i, count, condition))
 
 static inline uint32_t search_last_of(uint32_t count)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/memory.h"
+#include "base/search.h"
 
 void join_ties_deinit(struct join_ties *t)
 {
@@ -93,20 +94,16 @@ static void sort_added(struct join_ties *t)
     }
 }
 
+static bool is_after(const struct join_record *r, const struct join_record *unread)
+{
+    int order = compare_inputs(r, unread);
+    return order > 0 || (order == 0 && r->part > unread->part);
+}
+
 /* Returns the first sorted record that is after one that is not in memory. */
 static uint32_t find_after(const struct join_ties *t, const struct join_record *unread)
 {
-    uint32_t low = 0;
-    for (uint32_t high = t->count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = compare_inputs(t->sorted[middle], unread);
-        if (order < 0 || (order == 0 && t->sorted[middle]->part <= unread->part)) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return SEARCH_COUNT(i, t->count, !is_after(t->sorted[i], unread));
 }
 
 /* Count a record that is not in memory at the next of its ties, and mark the first of its twins in
