@@ -1,12 +1,8 @@
 #include "operators/alerts/alert_key.h"
 
 #include "base/check.h"
+#include "base/min_max.h"
 #include "pipeline/data/msgpack_short.h"
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static void tell(struct alert_key *k, struct alert_row row, struct alert_rows *rows)
 {
@@ -93,8 +89,8 @@ static uint64_t window_due(const struct alert_key *k, const struct alert_rules *
 /* The next deadline that neither hold nor repeat_every sets. */
 static uint64_t end_due(const struct alert_key *k, const struct alert_rules *r)
 {
-    return smaller(smaller(forget_due(k, r), silence_due(k, r)),
-                   smaller(clear_due(k, r), window_due(k, r)));
+    return min_u64(min_u64(forget_due(k, r), silence_due(k, r)),
+                   min_u64(clear_due(k, r), window_due(k, r)));
 }
 
 uint64_t alert_due(const struct alert_key *k, const struct alert_rules *r)
@@ -104,10 +100,10 @@ uint64_t alert_due(const struct alert_key *k, const struct alert_rules *r)
     }
     uint64_t due_ms = end_due(k, r);
     if (k->status == ALERT_PENDING) {
-        return smaller(due_ms, k->since_ms + r->hold_ms);
+        return min_u64(due_ms, k->since_ms + r->hold_ms);
     }
     bool repeats = r->repeat_ms > 0 && alert_is_active(k->status);
-    return repeats ? smaller(due_ms, k->told_ms + r->repeat_ms) : due_ms;
+    return repeats ? min_u64(due_ms, k->told_ms + r->repeat_ms) : due_ms;
 }
 
 bool alert_misses_window(const struct alert_key *k, const struct alert_rules *r)
@@ -164,7 +160,7 @@ void alert_do_due(struct alert_key *k, const struct alert_rules *r, uint64_t tim
 
 void alert_skip_repeats(struct alert_key *k, const struct alert_rules *r, uint64_t until_ms)
 {
-    until_ms = smaller(until_ms, end_due(k, r));
+    until_ms = min_u64(until_ms, end_due(k, r));
     if (r->repeat_ms > 0 && until_ms > k->told_ms) {
         k->told_ms += (until_ms - 1 - k->told_ms) / r->repeat_ms * r->repeat_ms;
     }
@@ -191,9 +187,9 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
     k->last_ms = time_ms;
     k->is_awaited = false;
     /* Time goes back after --reset-time, and after a record that was ahead at the end of a run. */
-    k->since_ms = smaller(k->since_ms, time_ms);
-    k->told_ms = smaller(k->told_ms, time_ms);
-    k->good_ms = k->is_clearing ? smaller(k->good_ms, time_ms) : time_ms;
+    k->since_ms = min_u64(k->since_ms, time_ms);
+    k->told_ms = min_u64(k->told_ms, time_ms);
+    k->good_ms = k->is_clearing ? min_u64(k->good_ms, time_ms) : time_ms;
     k->is_clearing = k->status == ALERT_FIRING && s->verdict == VERDICT_GOOD;
     if (k->status == ALERT_SILENT) {
         resolve(k, CAUSE_BACK, time_ms, rows);

@@ -1,14 +1,10 @@
 #include "operators/alerts/alert_time.h"
 
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "pipeline/flow/jump.h"
 #include "pipeline/script/dead_letter.h"
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static struct alert_moment moment_by_clock(const struct graph_stage *stage,
                                            const struct stage_task *t)
@@ -36,8 +32,8 @@ static struct alert_moment moment_by_events(const struct stage_task *t)
     bool is_end = t->watermark_ms == WATERMARK_END;
     struct alert_moment at = {.held_ms = is_end ? UINT64_MAX : alert_not_negative(t->watermark_ms),
                               .earliest_ms = alert_not_negative(t->before_ms)};
-    at.due_ms = smaller(at.held_ms, alert_not_negative(t->last_record_ms));
-    at.now_ms = smaller(at.earliest_ms, at.due_ms);
+    at.due_ms = min_u64(at.held_ms, alert_not_negative(t->last_record_ms));
+    at.now_ms = min_u64(at.earliest_ms, at.due_ms);
     return at;
 }
 

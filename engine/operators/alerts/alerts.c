@@ -16,6 +16,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/min_max.h"
 #include "operators/alerts/alert_form.h"
 #include "operators/alerts/alert_question.h"
 #include "operators/alerts/alert_roster.h"
@@ -77,16 +78,6 @@ struct alerts {
     struct buffer carried_state;
 };
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 static uint64_t judged_by(const struct graph_stage *stage, const struct stage_task *t)
 {
     const struct settings *s = &stage->settings;
@@ -137,7 +128,7 @@ static int ask(struct alerts *a, struct watched *w, struct alert_sample *s, stru
 
 static uint64_t time_of_change(const struct alerts *a, const struct alert_key *k)
 {
-    return larger(a->at.now_ms, larger(k->is_awaited ? 0 : k->last_ms, k->told_ms));
+    return max_u64(a->at.now_ms, max_u64(k->is_awaited ? 0 : k->last_ms, k->told_ms));
 }
 
 /* Without the option `keys`, a key that has sent is watched like any other. */
@@ -184,7 +175,7 @@ static int give_row(struct alerts *a, struct watched *w, const struct alert_row 
 {
     struct stage_chunk *c = a->c;
     struct mill_cell value = cell_of_msgpack(row->value);
-    struct mill_cell time = cell_number((double)larger(row->time_ms, a->at.earliest_ms));
+    struct mill_cell time = cell_number((double)max_u64(row->time_ms, a->at.earliest_ms));
     struct mill_group *g = stage_chunk_add_group(c, w->key.data, (uint32_t)w->key.size);
     stage_chunk_add_cell(c, &value, false);
     stage_chunk_add_cell(c, &time, false);
@@ -253,11 +244,11 @@ static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uin
         struct alert_rows rows;
         rows.count = 0;
         if (alert_misses_window(k, &a->rules)) {
-            rc = take_empty_window(a, w, larger(due_ms, earliest_ms), &rows, e);
+            rc = take_empty_window(a, w, max_u64(due_ms, earliest_ms), &rows, e);
         } else {
-            alert_do_due(k, &a->rules, larger(due_ms, earliest_ms), &rows);
+            alert_do_due(k, &a->rules, max_u64(due_ms, earliest_ms), &rows);
         }
-        a->reached_ms = larger(a->reached_ms, due_ms + 1);
+        a->reached_ms = max_u64(a->reached_ms, due_ms + 1);
         repeats += rows.count > 0 && rows.items[0].cause == CAUSE_REPEATED;
         if (repeats == 0) {
             pass_leap(a, k, until_ms); /* the key may have begun to repeat */
@@ -337,7 +328,7 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
             alert_take(&w->state.key, &a->rules, r->time_ms, &r->sample, &rows);
         }
         /* More records of that time may follow. */
-        a->reached_ms = larger(a->reached_ms, r->time_ms);
+        a->reached_ms = max_u64(a->reached_ms, r->time_ms);
         rc = rc == 0 ? give(a, w, &rows, e) : rc;
     }
     return rc;
@@ -544,7 +535,7 @@ static int find_beginning(struct alerts *a, struct error *e)
     a->note.waits = first_ms == a->at.held_ms && (is_alone || a->at.due_ms == 0);
     a->listed_ms = a->note.waits ? ALERT_NEVER
                    : is_alone    ? first_ms
-                                 : smaller(first_ms, a->at.due_ms);
+                                 : min_u64(first_ms, a->at.due_ms);
     return rc == 0 && a->note.waits && a->at.due_ms > 0 ? alert_tell_if_nothing_came(a->c, e) : rc;
 }
 

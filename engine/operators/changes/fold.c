@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 
 #define HASH_BITS   16 /* that begin a row's name: MILL_ITEM_ID_HASHED */
 #define BITS_MAX    14
@@ -82,11 +81,6 @@ static void add_value(struct stage_chunk *c, struct slice value)
     stage_chunk_add_cell(c, &cell, true);
 }
 
-static int compare_old(bool has_old, struct slice old, struct slice name)
-{
-    return has_old ? key_compare(old.data, old.size, name.data, name.size) : 1;
-}
-
 static int pass_change(const struct bucket *b, struct slice name, struct error *e)
 {
     const struct row_change *c = b->changes->at;
@@ -109,7 +103,7 @@ static int add_rows(const struct bucket *b, struct error *e)
         }
         const struct row_change *c = has_change(b) ? b->changes->at : NULL;
         struct slice name = c == NULL ? old.row.name : row_change_name(c, b->g->place->tag.size);
-        int order = c == NULL ? -1 : compare_old(has_old, old.row.name, name);
+        int order = c == NULL ? -1 : has_old ? slice_compare(old.row.name, name) : 1;
         struct slice value = order < 0 ? old.row.value : c->new;
         if (value.data != NULL) {
             add_value(b->f->c, value);

@@ -2,6 +2,7 @@
 
 #include "base/min_max.h"
 #include "operators/changes/row_set.h"
+#include "pipeline/data/msgpack_member.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/shard.h"
@@ -263,12 +264,6 @@ bool groups_can_give_all(const struct graph_stage *stage)
     return true;
 }
 
-static void pack_figure(struct buffer *into, const char *name, uint64_t count)
-{
-    mill_pack_string(into, name, strlen(name));
-    mill_pack_number(into, (double)count);
-}
-
 void groups_pack_figures(const struct state_place *at, uint32_t shards, struct buffer *into)
 {
     struct ledger_note ledgers = ledgers_measure(at->store, at->operator_number, shards);
@@ -278,9 +273,9 @@ void groups_pack_figures(const struct state_place *at, uint32_t shards, struct b
         (void)group_note_read(STATE_BESIDE(at, shard), &n, NULL); /* the stage reports damage */
         fan_out = n.fan_out > fan_out ? n.fan_out : fan_out;
     }
-    mill_pack_string(into, "changes", strlen("changes"));
+    msgpack_add_name(into, "changes");
     mill_pack_map(into, 3);
-    pack_figure(into, "ledger_rows", ledgers.entries);
-    pack_figure(into, "ledger_bytes", ledgers.bytes);
-    pack_figure(into, "fan_out", fan_out);
+    msgpack_add_number(into, "ledger_rows", (double)ledgers.entries);
+    msgpack_add_number(into, "ledger_bytes", (double)ledgers.bytes);
+    msgpack_add_number(into, "fan_out", (double)fan_out);
 }

@@ -251,9 +251,7 @@ static void add_session(struct row_cursor *c, double last_ms, int *has_row, stru
     uint64_t digest = 0;
     for (; *has_row == 1; *has_row = row_cursor_next(c, e), count++) {
         uint64_t bits = c->row.name.size < sizeof bits ? 0 : bytes_get_u64(c->row.name.data);
-        double time_ms = 0;
-        memcpy(&time_ms, &bits, sizeof time_ms);
-        if (time_ms > last_ms) {
+        if (double_of_bits(bits) > last_ms) {
             break;
         }
         digest = hash_bytes_seeded(c->row.value.data, c->row.value.size, digest);

@@ -230,7 +230,7 @@ static int load_right(struct join *j, struct error *e)
     int has_stored = rc == 0 ? row_cursor_next(&cursor, e) : 0;
     int has_changed = next_row(&changes, &changed, e);
     while (rc == 0 && has_stored >= 0 && has_changed >= 0 && has_stored + has_changed > 0) {
-        int order = has_stored == has_changed ? row_compare_names(changed.id, cursor.row.name)
+        int order = has_stored == has_changed ? slice_compare(changed.id, cursor.row.name)
                                               : has_stored - has_changed;
         struct side_row stored;
         rc = order > 0 ? read_stored(cursor.row, &stored, e) : 0;
@@ -269,7 +269,7 @@ static int meet_stored(struct join *j, struct row_cursor *cursor, const struct s
 {
     int rc = 0;
     while (rc == 0 && *has_row == 1) {
-        int order = until == NULL ? -1 : row_compare_names(cursor->row.name, *until);
+        int order = until == NULL ? -1 : slice_compare(cursor->row.name, *until);
         struct side_row row;
         if (order > 0) {
             break;

@@ -66,7 +66,7 @@ static struct key_item entry_of(const struct row_place *p, struct slice name, st
 static void open_others(struct row_cursor *c)
 {
     OWNED_BUFFER name = {0};
-    struct slice first = row_compare_names(c->from, c->last) > 0 ? c->from : c->last;
+    struct slice first = slice_compare(c->from, c->last) > 0 ? c->from : c->last;
     struct state_range others = state_names(entry_of(&c->place, first, &name));
     check(c->place.tag.size > 0);
     others.last.size -= first.size;
@@ -78,7 +78,7 @@ int row_cursor_next(struct row_cursor *c, struct error *e)
 {
     while (row_head_next(&c->head, &c->row)) {
         c->last = c->row.name;
-        if (row_compare_names(c->row.name, c->from) >= 0) {
+        if (slice_compare(c->row.name, c->from) >= 0) {
             return 1;
         }
     }
@@ -172,7 +172,7 @@ static int pass_old(struct row_writer *w, const struct slice *until, struct erro
 {
     int rc = 0;
     while (rc == 0 && (rc = read_old(w, e)) == 1) {
-        if (until != NULL && row_compare_names(w->old.row.name, *until) >= 0) {
+        if (until != NULL && slice_compare(w->old.row.name, *until) >= 0) {
             return 0;
         }
         w->has_old = false;

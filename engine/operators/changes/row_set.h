@@ -30,11 +30,6 @@ struct row {
     struct slice value;
 };
 
-static inline int row_compare_names(struct slice a, struct slice b)
-{
-    return key_compare(a.data, a.size, b.data, b.size);
-}
-
 /** Copy a name or a value into an arena. An empty one is returned as it is, also with data NULL. */
 static inline struct slice row_copy(struct arena *arena, struct slice bytes)
 {

@@ -43,7 +43,7 @@ int session_items_add(struct session_items *s, struct slice id, struct slice ite
 
 static int compare_items(const void *left, const void *right)
 {
-    return row_compare_names(((const struct row *)left)->name, ((const struct row *)right)->name);
+    return slice_compare(((const struct row *)left)->name, ((const struct row *)right)->name);
 }
 
 /* @return 1; 0 at the end; an error */

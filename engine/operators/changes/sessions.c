@@ -119,8 +119,7 @@ static struct row_place set_place(const struct sessions *s, struct slice tag)
 static int read_time(struct timed_row *r, struct error *e)
 {
     uint64_t bits = r->row.name.size < TIME_BYTES ? UINT64_MAX : bytes_get_u64(r->row.name.data);
-    double time_ms = 0;
-    memcpy(&time_ms, &bits, sizeof time_ms);
+    double time_ms = double_of_bits(bits);
     if (!(time_ms >= 0 && time_ms < (double)GROUP_EXPIRY)) {
         return row_set_damaged(e);
     }
@@ -362,7 +361,7 @@ static int take_stored(struct sessions *s, const struct timed_row *stored, struc
     int order = 1;
     int rc = 0;
     while (rc == 0 && order != 0 && change->time_ms != NO_TIME &&
-           (order = row_compare_names(change->row.name, stored->row.name)) <= 0) {
+           (order = slice_compare(change->row.name, stored->row.name)) <= 0) {
         change->is_stored = order == 0;
         rc = take_change(s, e);
     }

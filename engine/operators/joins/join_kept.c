@@ -31,17 +31,7 @@ static int damaged(struct error *e)
 
 static void put_double(char *at, double v)
 {
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof v);
-    bytes_put_u64(at, bits);
-}
-
-static double get_double(const char *at)
-{
-    uint64_t bits = bytes_get_u64(at);
-    double v = 0;
-    memcpy(&v, &bits, sizeof v);
-    return v;
+    bytes_put_u64(at, double_bits(v));
 }
 
 static void put_times(char bytes[JOIN_TIMES_BYTES], double time_ms, double until_ms)
@@ -52,8 +42,8 @@ static void put_times(char bytes[JOIN_TIMES_BYTES], double time_ms, double until
 
 struct slice join_times_take(struct slice cell, double *time_ms, double *until_ms)
 {
-    *time_ms = get_double(cell.data);
-    *until_ms = get_double(cell.data + 8);
+    *time_ms = bytes_get_double(cell.data);
+    *until_ms = bytes_get_double(cell.data + 8);
     return (struct slice){cell.data + JOIN_TIMES_BYTES, cell.size - JOIN_TIMES_BYTES};
 }
 
@@ -108,8 +98,8 @@ int join_record_next(struct slice records, size_t *at, struct join_record *r, st
         return damaged(e);
     }
     *r = (struct join_record){
-        .time_ms = get_double(from + 5),
-        .until_ms = get_double(from + 13),
+        .time_ms = bytes_get_double(from + 5),
+        .until_ms = bytes_get_double(from + 13),
         .value = {from + head, bytes_get_u32(from + 1)},
         .part = JOIN_LOOSE,
         .side = (from[0] & IS_RIGHT) != 0,
@@ -145,11 +135,11 @@ static struct join_part get_part(const char *at, int form)
         .is_stored = true,
         .size = bytes_get_u32(at + 9),
         .count = bytes_get_u32(at + 13),
-        .least_ms = get_double(at + 17),
-        .last_ms = get_double(at + 25),
-        .lonely_ms = get_double(at + 33),
-        .from_ms = has_times ? get_double(at + UNTIMED_PART_BYTES) : -(double)INFINITY,
-        .to_ms = has_times ? get_double(at + UNTIMED_PART_BYTES + 8) : (double)INFINITY,
+        .least_ms = bytes_get_double(at + 17),
+        .last_ms = bytes_get_double(at + 25),
+        .lonely_ms = bytes_get_double(at + 33),
+        .from_ms = has_times ? bytes_get_double(at + UNTIMED_PART_BYTES) : -(double)INFINITY,
+        .to_ms = has_times ? bytes_get_double(at + UNTIMED_PART_BYTES + 8) : (double)INFINITY,
     };
 }
 
@@ -180,8 +170,8 @@ int join_header_read(struct slice value, struct join_header *h, struct error *e)
         return damaged(e);
     }
     h->indexed_ms = bytes_get_u64(value.data + 1);
-    h->closed_ms = get_double(value.data + 9);
-    h->within_ms = get_double(value.data + 18);
+    h->closed_ms = bytes_get_double(value.data + 9);
+    h->within_ms = bytes_get_double(value.data + 18);
     for (h->part_count = 0; h->part_count < count; at += part_bytes) {
         join_header_add_part(h, get_part(value.data + at, form));
     }

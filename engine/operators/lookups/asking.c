@@ -123,15 +123,10 @@ bool asking_is_limited(const struct asking *a)
 
 /* --- what is remembered of keys --- */
 
-static bool is_same_key(struct slice a, struct slice b)
-{
-    return a.size == b.size && memcmp(a.data, b.data, a.size) == 0;
-}
-
 void asking_note_answered(struct asking *a, struct slice key)
 {
     for (uint32_t i = 0; i < ASKING_WITNESSES; i++) {
-        if (is_same_key(buffer_slice(&a->witnesses[i]), key)) {
+        if (slice_equal(buffer_slice(&a->witnesses[i]), key)) {
             return;
         }
     }
@@ -316,7 +311,7 @@ enum verdict { SERVER_IS_UP, SERVER_IS_DOWN, SERVER_IS_UNKNOWN };
 static bool is_left(const struct work *w, struct slice key)
 {
     for (uint32_t i = 0; i < w->count; i++) {
-        if (is_same_key(w->all->keys[w->left[i]], key)) {
+        if (slice_equal(w->all->keys[w->left[i]], key)) {
             return true;
         }
     }

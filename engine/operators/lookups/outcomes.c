@@ -7,7 +7,6 @@
 #include "operators/lookups/answer_cache.h"
 #include "operators/lookups/walk.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 #include "pipeline/stage/recorded_answers.h"
 #include "pipeline/stage/types/state_map.h"
 
@@ -190,11 +189,8 @@ static int read_stored(struct search *s, struct error *e)
 
 static bool is_last_stored(const struct search *s, struct slice key)
 {
-    if (s->stored.count == 0) {
-        return false;
-    }
-    struct slice last = state_lookup_key(&s->stored, s->stored.count - 1);
-    return key_compare(last.data, last.size, key.data, key.size) == 0;
+    return s->stored.count > 0 &&
+           slice_equal(state_lookup_key(&s->stored, s->stored.count - 1), key);
 }
 
 static int search_all(struct search *s, struct mill_shuffle *keys, struct error *e)

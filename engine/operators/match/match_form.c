@@ -6,14 +6,10 @@
 #include "operators/match/matcher.h"
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/msgpack_member.h"
 
 #define MATCHES_SHOWN 20 /* of a key */
 #define RECORDS_SHOWN 10 /* of a step */
-
-static void pack_text(struct buffer *into, const char *text)
-{
-    mill_pack_string(into, text, strlen(text));
-}
 
 /* The parsed form of pattern.legend. */
 struct legend {
@@ -38,7 +34,7 @@ static void read_legend(struct slice text, struct legend *l)
 static void pack_more(struct buffer *into, uint32_t count)
 {
     OWNED char *text = text_format("and %u more", count);
-    pack_text(into, text);
+    msgpack_add_name(into, text);
 }
 
 static void pack_list(const struct legend *l, const struct matches *m,
@@ -82,7 +78,7 @@ static void pack_waits(const struct legend *l, uint32_t waits, struct buffer *in
 {
     if (waits == 0) {
         mill_pack_array(into, 1);
-        pack_text(into, "the matches that began before it");
+        msgpack_add_name(into, "the matches that began before it");
         return;
     }
     waits &= ~MATCH_END;
@@ -91,7 +87,7 @@ static void pack_waits(const struct legend *l, uint32_t waits, struct buffer *in
         uint32_t step = (uint32_t)__builtin_ctz(waits);
         OWNED char *text = text_format("%s%.*s", l->signs[step] == '!' ? "no " : "",
                                        (int)l->names[step].size, l->names[step].data);
-        pack_text(into, text);
+        msgpack_add_name(into, text);
     }
 }
 
@@ -101,11 +97,10 @@ static void pack_matches(const struct legend *l, const struct matches *m, struct
     mill_pack_array(into, count + (count < m->open.count));
     for (const struct match *match = m->open.items; match < m->open.items + count; match++) {
         mill_pack_map(into, 3);
-        pack_text(into, "since");
-        mill_pack_number(into, (double)m->records[match->start].time_ms);
-        pack_text(into, "records");
+        msgpack_add_number(into, "since", (double)m->records[match->start].time_ms);
+        msgpack_add_name(into, "records");
         pack_records(l, m, match, into);
-        pack_text(into, "waits_for");
+        msgpack_add_name(into, "waits_for");
         pack_waits(l, match->waits, into);
     }
     if (count < m->open.count) {

@@ -112,11 +112,6 @@ struct dividing {
     bool is_too_large;
 };
 
-static int copy_entry(struct dividing *d, const struct shuffle_entry *entry, struct error *e)
-{
-    return shuffle_put(d->singles, entry, e);
-}
-
 /* Copies have the position of their bundle, and stay in the order in which they are added. */
 static int copy_row(struct dividing *d, const struct shuffle_entry *bundle, uint32_t width,
                     const char *row, struct error *e)
@@ -136,7 +131,7 @@ static int copy_row(struct dividing *d, const struct shuffle_entry *bundle, uint
     }
     struct shuffle_entry single = *bundle;
     single.cell = cell_bytes(MILL_PACKED, buffer_slice(&d->record));
-    return copy_entry(d, &single, e);
+    return shuffle_put(d->singles, &single, e);
 }
 
 static int divide_bundle(struct dividing *d, const struct shuffle_entry *entry, struct error *e)
@@ -163,7 +158,7 @@ static int divide(void *context, struct merge *m, struct error *e)
     const struct shuffle_entry *entry = NULL;
     int rc = 0;
     while (rc == 0 && !d->is_too_large && (rc = merge_next(m, &entry, e)) == 1) {
-        rc = is_bundle(entry) ? divide_bundle(d, entry, e) : copy_entry(d, entry, e);
+        rc = is_bundle(entry) ? divide_bundle(d, entry, e) : shuffle_put(d->singles, entry, e);
     }
     return rc;
 }

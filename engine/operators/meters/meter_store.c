@@ -21,21 +21,6 @@ static int damaged(struct error *e)
 
 /* --- a key --- */
 
-static double read_double(struct reader *in)
-{
-    uint64_t bits = reader_u64(in);
-    double value = 0;
-    memcpy(&value, &bits, sizeof value);
-    return value;
-}
-
-static int add_double(struct buffer *into, double value)
-{
-    uint64_t bits = 0;
-    memcpy(&bits, &value, sizeof bits);
-    return bytes_add_u64(into, bits);
-}
-
 static bool has_state_size(struct slice bytes)
 {
     return bytes.size >= HEAD_BYTES && (bytes.size - HEAD_BYTES) % SERIES_BYTES == 0;
@@ -46,8 +31,8 @@ static uint64_t read_series(struct reader *in, struct meter_series *s)
 {
     uint64_t id = reader_u64(in);
     *s = (struct meter_series){.is_live = true, .time_ms = reader_u64(in)};
-    s->value = read_double(in);
-    s->amount = read_double(in);
+    s->value = double_of_bits(reader_u64(in));
+    s->amount = double_of_bits(reader_u64(in));
     s->known_ms = reader_u64(in);
     return id;
 }
@@ -115,8 +100,8 @@ void meter_state_write(const struct meter *m, const struct meter_key *k, struct 
         if (s->is_live) {
             rc = rc == 0 ? bytes_add_u64(into, m->rules[i].id) : rc;
             rc = rc == 0 ? bytes_add_u64(into, s->time_ms) : rc;
-            rc = rc == 0 ? add_double(into, s->value) : rc;
-            rc = rc == 0 ? add_double(into, s->amount) : rc;
+            rc = rc == 0 ? bytes_add_u64(into, double_bits(s->value)) : rc;
+            rc = rc == 0 ? bytes_add_u64(into, double_bits(s->amount)) : rc;
             rc = rc == 0 ? bytes_add_u64(into, s->known_ms) : rc;
         }
     }

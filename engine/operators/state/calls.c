@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/flow/jump.h"
@@ -47,11 +48,6 @@ void calls_take(struct calls *c, struct call_key *keys, uint32_t key_count,
     c->cursor.record = 0;
 }
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /*
  * Convert a time for the script. Clock times are kept on the steady clock, but scripts see the
  * machine's clock.
@@ -71,7 +67,7 @@ static void set_timer(struct calls *c, uint32_t number, uint64_t time_ms)
 static void follow_machine(struct calls *c)
 {
     uint64_t deadline_ms = c->machine->deadline_ms;
-    uint64_t timer_ms = deadline_ms == CALL_NO_DEADLINE ? 0 : larger(1, deadline_ms);
+    uint64_t timer_ms = deadline_ms == CALL_NO_DEADLINE ? 0 : max_u64(1, deadline_ms);
     if (timer_ms != timers_get(&c->timers, TIMER_UNNAMED).time_ms) {
         set_timer(c, TIMER_UNNAMED, timer_ms);
     }
@@ -138,7 +134,7 @@ static void find_bounds(const struct timers *t, struct call_key *k)
     for (uint32_t i = 0; i < t->count; i++) {
         uint64_t time_ms = timers_get(t, t->heap[i]).time_ms;
         k->earliest_ms = i == 0 || time_ms < k->earliest_ms ? time_ms : k->earliest_ms;
-        k->latest_ms = time_ms <= TIMESTAMP_MS_MAX ? larger(time_ms, k->latest_ms) : k->latest_ms;
+        k->latest_ms = time_ms <= TIMESTAMP_MS_MAX ? max_u64(time_ms, k->latest_ms) : k->latest_ms;
     }
 }
 
@@ -192,7 +188,7 @@ static inline uint32_t next_timer(const struct calls *c, const struct call_key *
     }
     /* At the end of the input, records may be later than the watermark. */
     uint64_t reached_ms = c->rules.is_by_time ? c->cursor.time_ms : 0;
-    return k->is_complete ? timers_due(&c->timers, larger(c->rules.due_ms, reached_ms))
+    return k->is_complete ? timers_due(&c->timers, max_u64(c->rules.due_ms, reached_ms))
                           : TIMER_NONE;
 }
 
@@ -201,7 +197,7 @@ static void begin_record(struct calls *c, const struct call_record *record)
     const struct call_rules *r = &c->rules;
     struct call_cursor *at = &c->cursor;
     at->out_of_order += r->checks_order && record->time_ms < at->time_ms;
-    at->time_ms = larger(at->time_ms, record->time_ms);
+    at->time_ms = max_u64(at->time_ms, record->time_ms);
     at->timer_ms = 0;
     at->timer_calls = 0;
     at->record++;
@@ -219,13 +215,13 @@ static uint64_t time_of_timer(const struct calls *c)
          * Time never goes back. The end of an earlier --once may have left timers behind. A
          * deadline of 0 has a timer at 1, so the watermark may be at 1 already.
          */
-        return larger(larger(c->cursor.time_ms, c->rules.earliest_ms),
-                      larger(1, c->setting.time_ms));
+        return max_u64(max_u64(c->cursor.time_ms, c->rules.earliest_ms),
+                       max_u64(1, c->setting.time_ms));
     }
     if (c->timer != TIMER_TIMEOUT) {
         return c->setting.time_ms;
     }
-    return c->rules.has_event_time ? larger(c->rules.earliest_ms, c->cursor.time_ms)
+    return c->rules.has_event_time ? max_u64(c->rules.earliest_ms, c->cursor.time_ms)
                                    : c->rules.now_ms;
 }
 
@@ -245,7 +241,7 @@ static void begin_timer(struct calls *c, uint32_t number)
     set_timer(c, number, 0);
     uint64_t time_ms = time_of_timer(c);
     at->time_ms = c->rules.is_by_time ? time_ms : at->time_ms;
-    at->timer_ms = larger(at->timer_ms, c->setting.time_ms);
+    at->timer_ms = max_u64(at->timer_ms, c->setting.time_ms);
     at->timer_calls++;
     c->shared->kind = number == TIMER_TIMEOUT ? MILL_CALL_TIMEOUT : MILL_CALL_TIMER;
     c->shared->time_ms = shown(c, time_ms);
@@ -362,7 +358,7 @@ static void end_call(struct calls *c)
         c->rules.is_by_time ? call->kind != MILL_CALL_MIGRATION : call->kind == MILL_CALL_TIMER;
     if (is_timed && !(c->rules.only_frees && call->kind == MILL_CALL_TIMER)) {
         uint64_t time_ms = (uint64_t)((int64_t)call->time_ms - c->rules.offset_ms);
-        c->reached_ms = larger(c->reached_ms, time_ms + c->rules.is_by_time);
+        c->reached_ms = max_u64(c->reached_ms, time_ms + c->rules.is_by_time);
     }
 }
 

@@ -7,6 +7,7 @@
 #include "base/failpoint.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/search.h"
 #include "operators/state/latest_items.h"
 #include "operators/state/state_value.h"
@@ -64,11 +65,6 @@ void latest_deinit(struct latest *l)
 static int damaged(struct error *e)
 {
     return error_set(e, MILL_ECORRUPT, "a state of join_latest is damaged");
-}
-
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
 }
 
 static void append(struct buffer *b, struct slice bytes)
@@ -268,7 +264,7 @@ static int add_entry(struct latest *l, struct slice key, const struct entry *ent
 {
     if (is_left && entry->time_ms < l->due_ms) {
         l->is_changed = l->is_changed || !is_new;
-        l->given_ms = larger(l->given_ms, entry->time_ms + 1);
+        l->given_ms = max_u64(l->given_ms, entry->time_ms + 1);
         return spool_add(&l->due, entry->bytes.data, entry->bytes.size, e);
     }
     if (entry->bytes.size > KEPT_BYTES_MAX) {
@@ -357,7 +353,7 @@ static int take_items(struct latest *l, struct slice key, uint8_t side, uint64_t
             l->item_ms[side] = entry.time_ms + 1;
             return 0;
         }
-        l->given_ms = side == 0 ? larger(l->given_ms, entry.time_ms + 1) : l->given_ms;
+        l->given_ms = side == 0 ? max_u64(l->given_ms, entry.time_ms + 1) : l->given_ms;
         state_remove(at, items.item);
         rc = add_sorted(l, &entry, side == 0, e);
     }
@@ -402,7 +398,7 @@ static int page(struct latest *l, struct slice key, struct error *e)
 {
     int rc = page_side(l, key, 0, l->due_ms, e);
     l->next_ms = l->item_ms[0];
-    return rc == 0 ? page_side(l, key, 1, larger(l->given_ms, l->oldest_ms) + 1, e) : rc;
+    return rc == 0 ? page_side(l, key, 1, max_u64(l->given_ms, l->oldest_ms) + 1, e) : rc;
 }
 
 /* --- giving pairs --- */
@@ -542,8 +538,8 @@ static int close_key(struct latest *l, struct call_key *k, struct error *e)
         rc = l->is_paged || l->sorted_count > 0 ? give_large(l, k->key, e) : give_due(l, k->key, e);
     }
     /* Without input, and at the end of the input, the watermark moves only as far as given_ms. */
-    uint32_t passed = count_until(l, larger(l->given_ms, l->oldest_ms));
-    l->reached_ms = larger(l->reached_ms, l->given_ms);
+    uint32_t passed = count_until(l, max_u64(l->given_ms, l->oldest_ms));
+    l->reached_ms = max_u64(l->reached_ms, l->given_ms);
     l->is_open = false;
     k->state = write_state(l, passed > 0 ? passed - 1 : 0);
     k->has_new_state = l->is_changed || passed > 1;

@@ -32,21 +32,6 @@ void trail_part_clear(struct trail_part *p)
 
 /* --- as bytes --- */
 
-static double read_double(struct reader *in)
-{
-    uint64_t bits = reader_u64(in);
-    double v = 0;
-    memcpy(&v, &bits, sizeof v);
-    return v;
-}
-
-static void write_double(struct buffer *into, double v)
-{
-    uint64_t bits = 0;
-    memcpy(&bits, &v, sizeof bits);
-    (void)!bytes_add_u64(into, bits);
-}
-
 static int see_queue(struct trail_part *p, struct error *e)
 {
     struct timed_value v;
@@ -71,8 +56,8 @@ int trail_part_read(struct trail_part *p, struct slice stored, struct error *e)
         last_seen_clear(&p->seen);
         p->seen.has_members = reader_u8(&in) != 0;
     } else if (p->kind == TRAIL_EWMA) {
-        p->mean = read_double(&in);
-        p->weight = read_double(&in);
+        p->mean = double_of_bits(reader_u64(&in));
+        p->weight = double_of_bits(reader_u64(&in));
     }
     if (in.failed || reader_left(&in) > 0) {
         return trail_damaged(e);
@@ -98,8 +83,8 @@ void trail_part_write(struct trail_part *p, struct state_tag *s, struct buffer *
         }
         (void)!buffer_append_byte(into, p->seen.has_members);
     } else if (p->kind == TRAIL_EWMA) {
-        write_double(into, p->mean);
-        write_double(into, p->weight);
+        (void)!bytes_add_u64(into, double_bits(p->mean));
+        (void)!bytes_add_u64(into, double_bits(p->weight));
     }
 }
 

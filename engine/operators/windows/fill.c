@@ -20,6 +20,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "operators/windows/corrections.h"
 #include "operators/windows/fill_store.h"
@@ -73,16 +74,6 @@ struct fill_run {
     struct buffer key, stored_value, fresh_value, left_value, right_value;
 };
 
-static int64_t later(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
-static int64_t earlier(int64_t a, int64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* --- the rule --- */
 
 static struct fill_rule rule_of(const struct graph_stage *stage)
@@ -130,7 +121,7 @@ static int64_t fills_until(const struct fill_rule *r, const struct stage_task *t
     if (t->watermark_ms != WATERMARK_END && t->watermark_ms > t->before_ms) {
         return reached_ms;
     }
-    return earlier(reached_ms, closed_by(r, later(t->earned_ms, t->owner_end_ms)));
+    return min_i64(reached_ms, closed_by(r, max_i64(t->earned_ms, t->owner_end_ms)));
 }
 
 /* Whether the latest results of all keys must be scanned. */
@@ -180,7 +171,7 @@ static bool has_length(const struct fill_rule *r, int64_t end_ms)
 static bool was_filled(const struct fill_run *f, int64_t end_ms)
 {
     const struct neighbours *n = &f->around;
-    if (n->left.end_ms == NONE || end_ms <= later(n->left.end_ms, f->note.began_ms)) {
+    if (n->left.end_ms == NONE || end_ms <= max_i64(n->left.end_ms, f->note.began_ms)) {
         return false;
     }
     if (end_ms <= f->note.filled_ms && gap_ms(&f->rule, n->left.end_ms, end_ms) < f->rule.fill_ms) {
@@ -224,9 +215,9 @@ static int fill_after(struct fill_run *f, struct fill_result from, bool is_fresh
     const struct fill_rule *r = &f->rule;
     int64_t slide_ms = r->shape->slide_ms;
     bool corrects = is_fresh && r->is_previous;
-    int64_t last_ms = r->gaps_only ? NEVER : later(f->until_ms, f->stored.result.end_ms);
-    int64_t done_ms = later(f->note.began_ms, is_fresh ? NONE : f->note.filled_ms);
-    struct fill_result row = {later(from.end_ms, done_ms) + slide_ms,
+    int64_t last_ms = r->gaps_only ? NEVER : max_i64(f->until_ms, f->stored.result.end_ms);
+    int64_t done_ms = max_i64(f->note.began_ms, is_fresh ? NONE : f->note.filled_ms);
+    struct fill_result row = {max_i64(from.end_ms, done_ms) + slide_ms,
                               r->is_previous ? from.value : (struct slice){0}};
     int rc = 0;
     for (; rc == 0 && row.end_ms < next_ms && row.end_ms <= last_ms &&
@@ -240,7 +231,7 @@ static int fill_after(struct fill_run *f, struct fill_result from, bool is_fresh
             count_correction(f);
         }
         if (!r->gaps_only) {
-            f->next.filled_ms = later(f->next.filled_ms, earlier(row.end_ms, f->until_ms));
+            f->next.filled_ms = max_i64(f->next.filled_ms, min_i64(row.end_ms, f->until_ms));
         }
         rc = give(f, row, is_again ? RESULT_AGAIN : RESULT_FIRST, GROUP_FILLED, e);
     }
@@ -280,9 +271,9 @@ static int search_neighbours(struct fill_run *f, int64_t end_ms, struct error *e
     const struct fill_rule *r = &f->rule;
     struct neighbours *n = &f->around;
     int64_t slide_ms = r->shape->slide_ms;
-    int64_t gone_ms = later(later(n->searched_ms, f->note.expired_ms), 0);
+    int64_t gone_ms = max_i64(max_i64(n->searched_ms, f->note.expired_ms), 0);
     if (r->keeps_keys && f->stored.result.end_ms == NONE) {
-        gone_ms = later(gone_ms, end_ms - slide_ms);
+        gone_ms = max_i64(gone_ms, end_ms - slide_ms);
     }
     int rc = 0;
     for (int64_t at = end_ms; rc == 0 && at > gone_ms && gap_ms(r, at, end_ms) <= r->fill_ms;
@@ -292,8 +283,8 @@ static int search_neighbours(struct fill_run *f, int64_t end_ms, struct error *e
             n->left = (struct fill_result){at, keep(&f->left_value, buffer_slice(&f->right_value))};
         }
     }
-    int64_t last_ms = later(f->c->task->before_ms, f->stored.result.end_ms);
-    n->searched_ms = later(n->searched_ms, end_ms);
+    int64_t last_ms = max_i64(f->c->task->before_ms, f->stored.result.end_ms);
+    n->searched_ms = max_i64(n->searched_ms, end_ms);
     rc = rc == 1 ? 0 : rc;
     while (rc == 0 && n->searched_ms < last_ms &&
            gap_ms(r, end_ms, n->searched_ms + slide_ms) <= r->fill_ms) {
@@ -307,7 +298,7 @@ static int search_neighbours(struct fill_run *f, int64_t end_ms, struct error *e
 static int find_neighbours(struct fill_run *f, int64_t end_ms, struct error *e)
 {
     struct fill_result *stored = &f->stored.result;
-    if (f->rule.correct_ms > 0 && end_ms <= later(f->c->task->before_ms, stored->end_ms)) {
+    if (f->rule.correct_ms > 0 && end_ms <= max_i64(f->c->task->before_ms, stored->end_ms)) {
         return search_neighbours(f, end_ms, e);
     }
     if (stored->end_ms != NONE) {
@@ -330,7 +321,7 @@ static int leave_fresh(struct fill_run *f, int64_t next_ms, struct error *e)
     if (f->fresh.end_ms == NONE) {
         return 0;
     }
-    int rc = fill_after(f, f->fresh, true, earlier(next_ms, f->around.right_ms), e);
+    int rc = fill_after(f, f->fresh, true, min_i64(next_ms, f->around.right_ms), e);
     keep_earlier(f, f->fresh);
     return rc;
 }
@@ -375,7 +366,7 @@ static int64_t due_after(const struct fill_run *f, int64_t latest_ms)
         int64_t last_ms = closed_by(r, window_time(r->shape, latest_ms) + r->fill_ms);
         return last_ms < f->next.closed_ms ? NEVER : last_ms + r->shape->slide_ms;
     }
-    int64_t end_ms = later(latest_ms, f->until_ms) + r->shape->slide_ms;
+    int64_t end_ms = max_i64(latest_ms, f->until_ms) + r->shape->slide_ms;
     return is_filled(r, latest_ms, NEVER, end_ms) ? end_ms : NEVER;
 }
 
@@ -399,7 +390,7 @@ static int end_key(struct fill_run *f, bool is_stored, struct error *e)
             report_cut(f);
         }
     }
-    f->next.due_ms = earlier(f->next.due_ms, due_ms);
+    f->next.due_ms = min_i64(f->next.due_ms, due_ms);
     if (rc == 0 && due_ms == NEVER) {
         keep_earlier(f, latest.result);
         latest.result.end_ms = NONE;
@@ -458,7 +449,7 @@ static void put_off_next_scan(struct fill_run *f)
 {
     if (f->rule.gaps_only && f->next.closed_ms != NONE) {
         int64_t wait_ms = window_time(f->rule.shape, f->next.closed_ms) + f->rule.fill_ms / 2;
-        f->next.due_ms = later(f->next.due_ms, closed_by(&f->rule, wait_ms));
+        f->next.due_ms = max_i64(f->next.due_ms, closed_by(&f->rule, wait_ms));
     }
 }
 
@@ -503,8 +494,8 @@ static int expire_earlier(struct fill_run *f, struct error *e)
     }
     int64_t kept_ms = r->correct_ms + r->fill_ms + window_longest_ms(r->shape);
     int64_t until_ms = window_kept_after(r->shape, f->c->task->earned_before_ms, kept_ms);
-    f->next.expired_ms = later(later(gone_ms, 0), window_open_from(r->shape, until_ms));
-    return fill_earlier_expire(&f->store, later(gone_ms, 0), f->next.expired_ms, e);
+    f->next.expired_ms = max_i64(max_i64(gone_ms, 0), window_open_from(r->shape, until_ms));
+    return fill_earlier_expire(&f->store, max_i64(gone_ms, 0), f->next.expired_ms, e);
 }
 
 /* @return as fill_note_read */
@@ -521,8 +512,8 @@ static int begin(struct fill_run *f, struct error *e)
     }
     f->next = f->note;
     f->next.gaps_only = f->rule.gaps_only;
-    f->next.closed_ms = later(f->note.closed_ms, closed_by(&f->rule, t->earned_ms));
-    f->until_ms = later(f->note.filled_ms, fills_until(&f->rule, t));
+    f->next.closed_ms = max_i64(f->note.closed_ms, closed_by(&f->rule, t->earned_ms));
+    f->until_ms = max_i64(f->note.filled_ms, fills_until(&f->rule, t));
     return rc;
 }
 
@@ -551,7 +542,7 @@ static int add_stretch(struct fill_run *f, struct error *e)
     const struct fill_rule *r = &f->rule;
     struct fill_result row = f->around.left;
     int rc = row.end_ms > f->gone_ms ? add_given(f, row, 0, e) : 0;
-    row.end_ms = later(row.end_ms, later(f->gone_ms, f->note.began_ms)) + r->shape->slide_ms;
+    row.end_ms = max_i64(row.end_ms, max_i64(f->gone_ms, f->note.began_ms)) + r->shape->slide_ms;
     row.value = r->is_previous ? row.value : (struct slice){0};
     for (; rc == 0 && row.end_ms < f->around.right_ms && was_filled(f, row.end_ms);
          row.end_ms += r->shape->slide_ms) {
@@ -634,7 +625,7 @@ static int run(struct stage_chunk *c, struct error *e)
     int rc = has_note < 0 ? has_note : expire_earlier(&f, e);
     rc = rc == 0 ? shard_read(c->task, NULL, run_keys, &f, e) : rc;
     rc = rc == 0 && c->gives_all && !f.is_reset ? give_unchanged(&f, e) : rc;
-    f.next.closed_ms = later(f.next.closed_ms, f.next.filled_ms);
+    f.next.closed_ms = max_i64(f.next.closed_ms, f.next.filled_ms);
     if (rc == 0 && (has_note == 0 || f.is_reset || !is_same_note(&f.note, &f.next))) {
         fill_note_write(&f.store, &f.next);
     }
