@@ -14,12 +14,10 @@ static int run(struct stage_chunk *c, struct error *e)
     int rc = 0;
     for (uint32_t i = 0; i < top->count && rc == 0; i++) {
         const struct top_entry *entry = &top->entries[i];
-        struct mill_group *g = stage_chunk_add_group(c, entry->bytes, entry->key_size);
+        struct slice key = {entry->bytes, entry->key_size};
         struct slice value = {entry->bytes + entry->key_size, entry->size - entry->key_size};
         struct mill_cell cell = cell_of_msgpack(value);
-        stage_chunk_add_cell(c, &cell, true);
-        g->count = 1;
-        g->ordinal = i;
+        stage_chunk_add_value(c, key, &cell, true)->ordinal = i;
         rc = stage_chunk_is_full(c) ? stage_chunk_flush(c, e) : 0;
     }
     return rc == 0 ? stage_chunk_flush(c, e) : rc;

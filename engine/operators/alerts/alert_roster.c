@@ -196,14 +196,12 @@ void alert_roster_check_kind(const struct alert_roster *r, const struct stage_ch
     if (i == count) {
         return;
     }
-    const char *label = dead_letter_label(c->h, c->stage->operator_id);
-    OWNED char *topic = text_format("kinds of keys of %s", label);
     OWNED char *column = text_format(" in their column %u", i);
-    log_warn_once(topic,
-                  "%s: the keys of the option keys are %s%s, but the stream has %s, so they count "
-                  "as different keys; give both the same type (for a file, with the option types)",
-                  label, sort_names[__builtin_ctz(r->sorts[i])], i > 0 ? column : "",
-                  sort_names[sorts[i]]);
+    stage_chunk_warn(
+        c, "kinds of keys",
+        "the keys of the option keys are %s%s, but the stream has %s, so they count "
+        "as different keys; give both the same type (for a file, with the option types)",
+        sort_names[__builtin_ctz(r->sorts[i])], i > 0 ? column : "", sort_names[sorts[i]]);
 }
 
 /* --- the first record --- */

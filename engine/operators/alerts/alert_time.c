@@ -1,10 +1,7 @@
 #include "operators/alerts/alert_time.h"
 
-#include "base/log.h"
 #include "base/min_max.h"
-#include "base/text.h"
 #include "pipeline/flow/jump.h"
-#include "pipeline/script/dead_letter.h"
 
 static struct alert_moment moment_by_clock(const struct graph_stage *stage,
                                            const struct stage_task *t)
@@ -19,7 +16,7 @@ static struct alert_moment moment_by_clock(const struct graph_stage *stage,
                                  .due_ms = pause.is_unsure ? 0 : (uint64_t)stage_timers_ms(t) + 1,
                                  .heard_ms = (uint64_t)stage_expiry_ms(t) + 1,
                                  .pause = pause,
-                                 .now_ms = alert_not_negative(t->clock_ms),
+                                 .now_ms = not_negative(t->clock_ms),
                                  .offset_ms = t->clock_offset_ms};
 }
 
@@ -30,9 +27,9 @@ static struct alert_moment moment_by_clock(const struct graph_stage *stage,
 static struct alert_moment moment_by_events(const struct stage_task *t)
 {
     bool is_end = t->watermark_ms == WATERMARK_END;
-    struct alert_moment at = {.held_ms = is_end ? UINT64_MAX : alert_not_negative(t->watermark_ms),
-                              .earliest_ms = alert_not_negative(t->before_ms)};
-    at.due_ms = min_u64(at.held_ms, alert_not_negative(t->last_record_ms));
+    struct alert_moment at = {.held_ms = is_end ? UINT64_MAX : not_negative(t->watermark_ms),
+                              .earliest_ms = not_negative(t->before_ms)};
+    at.due_ms = min_u64(at.held_ms, not_negative(t->last_record_ms));
     at.now_ms = min_u64(at.earliest_ms, at.due_ms);
     return at;
 }
@@ -56,13 +53,12 @@ void alert_cut_repeats(const struct stage_chunk *c, struct alert_key *k,
                        const struct alert_rules *r, uint64_t until_ms)
 {
     alert_skip_repeats(k, r, until_ms);
-    const char *label = dead_letter_label(c->h, c->stage->operator_id);
-    OWNED char *topic = text_format("repeats of %s", label);
-    log_warn_once(topic,
-                  "%s: event time jumped by more than %d times repeat_every, so further "
-                  "repeats in it were left out; if some records have wrong times, give event_time "
-                  "the option max_jump",
-                  label, ALERT_REPEATS_MAX);
+    stage_chunk_warn(
+        c, "repeats",
+        "event time jumped by more than %d times repeat_every, so further "
+        "repeats in it were left out; if some records have wrong times, give event_time "
+        "the option max_jump",
+        ALERT_REPEATS_MAX);
 }
 
 void alert_skip_unset_clock(const struct stage_chunk *c, struct alert_key *k,
@@ -79,11 +75,9 @@ void alert_skip_unset_clock(const struct stage_chunk *c, struct alert_key *k,
     } else {
         return;
     }
-    const char *label = dead_letter_label(c->h, c->stage->operator_id);
-    OWNED char *topic = text_format("unset clock of %s", label);
-    log_warn_once(topic,
-                  "%s: event time jumped by over ten years, as when a device sets its clock, "
-                  "so the alert gives no %s for these years; filter out records whose clock is "
-                  "not set before event_time",
-                  label, leap == LEAP_FROM_1970 ? "rows" : "repeats");
+    stage_chunk_warn(c, "unset clock",
+                     "event time jumped by over ten years, as when a device sets its clock, "
+                     "so the alert gives no %s for these years; filter out records whose clock is "
+                     "not set before event_time",
+                     leap == LEAP_FROM_1970 ? "rows" : "repeats");
 }

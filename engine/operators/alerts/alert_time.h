@@ -23,11 +23,6 @@ struct alert_moment {
     bool is_withheld;  /**< as in struct alert_rules */
 };
 
-static inline uint64_t alert_not_negative(int64_t time_ms)
-{
-    return time_ms < 0 ? 0 : (uint64_t)time_ms;
-}
-
 struct alert_moment alert_moment_of(const struct graph_stage *stage, const struct stage_task *t);
 
 /** The key has had ALERT_REPEATS_MAX repeats: leave out the others before `until_ms`, and warn. */

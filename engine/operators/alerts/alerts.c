@@ -116,9 +116,7 @@ static int ask(struct alerts *a, struct watched *w, struct alert_sample *s, stru
     }
     struct mill_cell cell = cell_of_msgpack(s->value);
     a->asked[c->group_count] = s;
-    struct mill_group *g = stage_chunk_add_group(c, w->key.data, (uint32_t)w->key.size);
-    stage_chunk_add_cell(c, &cell, false);
-    g->count = 1;
+    struct mill_group *g = stage_chunk_add_value(c, w->key, &cell, false);
     g->ordinal = w->verdicts++;
     g->start_ms = (double)s->start_ms;
     g->end_ms = (double)s->end_ms;
@@ -176,10 +174,8 @@ static int give_row(struct alerts *a, struct watched *w, const struct alert_row 
     struct stage_chunk *c = a->c;
     struct mill_cell value = cell_of_msgpack(row->value);
     struct mill_cell time = cell_number((double)max_u64(row->time_ms, a->at.earliest_ms));
-    struct mill_group *g = stage_chunk_add_group(c, w->key.data, (uint32_t)w->key.size);
-    stage_chunk_add_cell(c, &value, false);
+    struct mill_group *g = stage_chunk_add_value(c, w->key, &value, false);
     stage_chunk_add_cell(c, &time, false);
-    g->count = 1;
     g->ordinal = FIRST_ROW | w->rows++;
     g->left = (uint32_t)row->status | (uint32_t)row->was << 4 | (uint32_t)row->cause << 8;
     g->start_ms = (double)((int64_t)row->since_ms + a->at.offset_ms);
@@ -272,8 +268,7 @@ static int follow_roster(struct alerts *a, struct watched *w, struct error *e)
     }
     uint64_t own_ms = a->roster.since_ms[number];
     bool has_own = own_ms < ROSTER_WRONG_TIME;
-    uint64_t from_ms =
-        has_own ? alert_not_negative((int64_t)own_ms - a->at.offset_ms) : a->listed_ms;
+    uint64_t from_ms = has_own ? not_negative((int64_t)own_ms - a->at.offset_ms) : a->listed_ms;
     if (k->is_awaited && has_own && from_ms > k->last_ms) {
         k->last_ms = from_ms;
     }
@@ -629,10 +624,7 @@ static int run(struct stage_chunk *c, struct error *e)
     arena_init(&a.arena);
     state_values_init(&a.values, c, &alert_value_type, KEYS_MAX);
     int rc = run_shard(&a, e);
-    int64_t *end_ms = &c->h->stages[c->task->stage].window_end;
-    if (!a.at.is_by_clock && a.reached_ms > 0 && (int64_t)a.reached_ms > *end_ms) {
-        *end_ms = (int64_t)a.reached_ms;
-    }
+    stage_chunk_reach(c, a.at.is_by_clock ? 0 : (int64_t)a.reached_ms);
     alert_roster_deinit(&a.roster);
     state_values_deinit(&a.values);
     arena_deinit(&a.arena);

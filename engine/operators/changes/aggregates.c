@@ -36,7 +36,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     bool has_closed = g->window.end_ms != 0 && (int64_t)g->window.end_ms <= g->times.closed_ms;
     bool is_changed = group_has_changed(g);
     if (has_closed && p->rows > 0) {
-        group_reach(g, g->window.end_ms);
+        stage_chunk_reach(g->c, (int64_t)g->window.end_ms);
     }
     g->c->h->counts.heads[g->c->task->stage].corrections +=
         was_given && is_changed && g->window.end_ms != 0 &&

@@ -391,12 +391,6 @@ int group_withdraw(struct group *g, struct change_window window, struct slice id
     return ledgers_withdraw(g->c, g->key, window, id, e);
 }
 
-void group_reach(struct group *g, uint64_t time_ms)
-{
-    int64_t *end_ms = &g->c->h->stages[g->c->task->stage].window_end;
-    *end_ms = (int64_t)time_ms > *end_ms ? (int64_t)time_ms : *end_ms;
-}
-
 void group_note_fan_out(struct group *g, uint64_t rows)
 {
     g->times.note.fan_out = rows > g->times.note.fan_out ? rows : g->times.note.fan_out;

@@ -81,8 +81,6 @@ int group_give(struct group *g, const struct group_row *row, struct error *e);
 /** Withdraw a row of the group's key. */
 int group_withdraw(struct group *g, struct change_window window, struct slice id, struct error *e);
 
-/** Note that the watermark has been used up to a time: epoch/times.h. */
-void group_reach(struct group *g, uint64_t time_ms);
 void group_note_fan_out(struct group *g, uint64_t rows);
 /** Report changes of the group that come too late. */
 int group_refuse_late(struct group *g, uint64_t count, const char *why, struct error *e);

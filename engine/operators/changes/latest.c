@@ -138,7 +138,7 @@ static bool stays(const struct latest *l, struct group *g, const struct change_v
     g->deadline_ms = bytes_get_u64(g->next.data) + l->ttl_ms + 1;
     bool is_due = group_times_is_due(&g->times, g->deadline_ms);
     if (is_due && l->is_by_time) {
-        group_reach(g, g->deadline_ms);
+        stage_chunk_reach(g->c, (int64_t)g->deadline_ms);
     }
     return !is_due;
 }

@@ -269,7 +269,7 @@ static int give_result(struct sessions *s, bool is_again, struct error *e)
                             .cells = s->parts.cells,
                             .cell_count = s->parts.cell_count,
                             .is_again = is_again};
-    group_reach(g, row.window.end_ms);
+    stage_chunk_reach(g->c, (int64_t)row.window.end_ms);
     return rc == 1   ? group_give(g, &row, e)
            : rc == 0 ? ledgers_keep(g->c, g->key, row.window, e)
                      : rc;

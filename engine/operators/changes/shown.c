@@ -9,17 +9,12 @@
  *     the hash of what is shown u64, the name of its row as a string, the set (row_set.h)
  */
 #include "base/hash.h"
-#include "base/log.h"
-#include "base/text.h"
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/json/json.h"
-#include "pipeline/script/dead_letter.h"
 
 #define TIME_BYTES sizeof(uint64_t)
-#define KEY_SHOWN  100 /* bytes of a key in a message */
-#define IS_GONE    1   /* mill_group.left of a deletion, which has the last row */
+#define IS_GONE    1 /* mill_group.left of a deletion, which has the last row */
 
 static const struct slice rows_tag = {"\1", 1};
 
@@ -191,14 +186,11 @@ static bool warn_of_rivals(const struct group *g, struct row_head head)
         v[0].window.end_ms != v[1].window.end_ms) {
         return false;
     }
-    const char *label = dead_letter_label(g->c->h, g->c->stage->operator_id);
-    OWNED char *topic = text_format("rows with one key in %s", label);
-    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
-    (void)json_add_key(&key, g->key.data, g->key.size);
-    log_warn_once(topic,
-                  "%s: several current rows have the key %.*s, and the target shows only the "
-                  "newest; give each row a key of its own, or combine them with running()",
-                  label, key.size < KEY_SHOWN ? (int)key.size : KEY_SHOWN, key.data);
+    OWNED char *key = stage_key_text(g->key);
+    stage_chunk_warn(g->c, "rows with one key",
+                     "several current rows have the key %.*s, and the target shows only the "
+                     "newest; give each row a key of its own, or combine them with running()",
+                     STAGE_KEY_SHOWN, key);
     return true;
 }
 

@@ -5,22 +5,19 @@
  * The parts of a key (match_parts.h) are in AREA_GROWING. The name of each is its number, u32.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "base/check.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "operators/match/match_form.h"
 #include "operators/match/matcher.h"
 #include "operators/state/with_state.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/json/json.h"
 #include "pipeline/data/time/timestamp.h"
-#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/types/state_map.h"
 
-#define KEY_SHOWN        100        /* bytes of a key in a message */
 #define LOADED_BYTES_MAX (16 * MIB) /* of the parts of earlier keys */
 
 struct matching {
@@ -128,28 +125,27 @@ static void report(const struct stage_chunk *c, const struct mill_match *m, stru
         return;
     }
     c->h->counts.heads[c->task->stage].beyond_limit += m->too_many + m->too_large;
-    const char *label = dead_letter_label(c->h, c->stage->operator_id);
-    OWNED_BUFFER text = {.max = (size_t)LIMIT_KEY_BYTES_MAX * 8};
-    (void)!json_add_key(&text, key.data, key.size);
-    OWNED char *shown = text_format("%.*s%s", text.size < KEY_SHOWN ? (int)text.size : KEY_SHOWN,
-                                    text.data, text.size > KEY_SHOWN ? "..." : "");
+    OWNED char *text = stage_key_text(key);
+    OWNED char *shown =
+        text_format("%.*s%s", STAGE_KEY_SHOWN, text, strlen(text) > STAGE_KEY_SHOWN ? "..." : "");
     if (m->too_many > 0) {
-        OWNED char *topic = text_format("%u open matches of %s", m->pattern.open_max, label);
-        log_warn_once(topic,
-                      "%s: the key %s has more than %u open matches, so those that began last are "
-                      "dropped, and rows may be missing; stats counts them. Each record that fits "
-                      "the first step begins one: make that step stricter, shorten within, use "
-                      "one_at_a_time = true, or raise max_open",
-                      label, shown, m->pattern.open_max);
+        OWNED char *topic = text_format("%u open matches", m->pattern.open_max);
+        stage_chunk_warn(
+            c, topic,
+            "the key %s has more than %u open matches, so those that began last are "
+            "dropped, and rows may be missing; stats counts them. Each record that fits "
+            "the first step begins one: make that step stricter, shorten within, use "
+            "one_at_a_time = true, or raise max_open",
+            shown, m->pattern.open_max);
     }
     if (m->too_large > 0) {
-        OWNED char *topic = text_format("records of %s", label);
-        log_warn_once(topic,
-                      "%s: the open matches of the key %s have more records than fit into a state "
-                      "(8 MiB), so those that began first are dropped, and rows may be missing; "
-                      "stats counts them. Shorten within, give times an upper bound, or keep fewer "
-                      "fields with map_values before it",
-                      label, shown);
+        stage_chunk_warn(
+            c, "records",
+            "the open matches of the key %s have more records than fit into a state "
+            "(8 MiB), so those that began first are dropped, and rows may be missing; "
+            "stats counts them. Shorten within, give times an upper bound, or keep fewer "
+            "fields with map_values before it",
+            shown);
     }
 }
 

@@ -16,23 +16,19 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/log.h"
 #include "base/text.h"
 #include "operators/meters/bundles.h"
 #include "operators/meters/meter_store.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/json/json.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
-#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/types/state_values.h"
 
 #define OWN_BYTES_MAX   (8 * MIB) /* of a shuffle in memory; more goes to disk */
 #define STATE_BYTES_MAX (4 * KIB)
-#define KEY_BYTES_SHOWN 100
 
 /* mill_group.left, for operators/meters/readings.lua. A piece adds the index of its series. */
 enum { GIVEN_RECORD, GIVEN_COMPLETE, GIVEN_PIECE };
@@ -64,17 +60,13 @@ struct readings {
     struct buffer value;
 };
 
-static uint64_t from_1970(int64_t time_ms)
-{
-    return time_ms < 0 ? 0 : (uint64_t)time_ms;
-}
-
 /* running() waits for nothing, so neither the clock nor the end of the input ends its series. */
 static struct horizon horizon_of(const struct graph_stage *stage, const struct stage_task *t)
 {
-    uint64_t held_ms = t->watermark_ms == WATERMARK_END ? METER_NEVER : from_1970(t->watermark_ms);
+    uint64_t held_ms =
+        t->watermark_ms == WATERMARK_END ? METER_NEVER : not_negative(t->watermark_ms);
     bool is_endless = settings_flag(&stage->settings, "is_endless");
-    return (struct horizon){held_ms, is_endless ? from_1970(t->earned_ms) : held_ms};
+    return (struct horizon){held_ms, is_endless ? not_negative(t->earned_ms) : held_ms};
 }
 
 /* --- settings --- */
@@ -118,9 +110,7 @@ static void give_group(struct readings *r, uint32_t what, const struct mill_cell
     if (r->rc != 0) {
         return;
     }
-    struct mill_group *g = stage_chunk_add_group(r->c, r->key.data, (uint32_t)r->key.size);
-    stage_chunk_add_cell(r->c, cell, true);
-    g->count = 1;
+    struct mill_group *g = stage_chunk_add_value(r->c, buffer_slice(&r->key), cell, true);
     g->ordinal = r->given++;
     g->left = what;
     if (position != NULL) {
@@ -137,14 +127,10 @@ static void warn_of_key(const struct readings *r, const char *name, uint32_t ser
     if (r->c->h->options.is_quiet) {
         return;
     }
-    const char *label = dead_letter_label(r->c->h, r->c->stage->operator_id);
     OWNED char *setting = name_of_setting(name, series);
-    OWNED char *topic = text_format("%s of %s", name, label);
-    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
-    (void)json_add_key(&key, r->key.data, r->key.size);
-    log_warn_once(topic, "%s: the key %.*s %s", label,
-                  key.size < KEY_BYTES_SHOWN ? (int)key.size : KEY_BYTES_SHOWN, key.data,
-                  settings_text(&r->c->stage->settings, setting));
+    OWNED char *key = stage_key_text(buffer_slice(&r->key));
+    stage_chunk_warn(r->c, name, "the key %.*s %s", STAGE_KEY_SHOWN, key,
+                     settings_text(&r->c->stage->settings, setting));
 }
 
 static void take_event(void *context, const struct meter_event *event)
@@ -239,7 +225,8 @@ static int end_key(struct readings *r, struct error *e)
     }
     take_rows(r, NULL);
     bool is_end = r->at.due_ms == METER_NEVER;
-    meter_advance(&r->meter, &r->state, is_end ? from_1970(r->c->task->earned_ms) : r->at.due_ms);
+    meter_advance(&r->meter, &r->state,
+                  is_end ? not_negative(r->c->task->earned_ms) : r->at.due_ms);
     if (is_end) {
         meter_finish(&r->meter, &r->state);
     }
@@ -373,10 +360,7 @@ static int run(struct stage_chunk *c, struct error *e)
     read_rules(c, &r.meter);
     state_values_init(&r.values, c, &meter_value_type, 1);
     int rc = run_shard(&r, e);
-    int64_t *end_ms = &c->h->stages[c->task->stage].window_end;
-    if (r.meter.reached_ms > 0 && (int64_t)r.meter.reached_ms > *end_ms) {
-        *end_ms = (int64_t)r.meter.reached_ms;
-    }
+    stage_chunk_reach(c, (int64_t)r.meter.reached_ms);
     bundles_deinit(&r.bundles);
     state_values_deinit(&r.values);
     buffer_deinit(&r.key);

@@ -95,12 +95,10 @@ static int add_stored(struct stage_chunk *c, const struct state_scan *scan, stru
     struct slice state = value.state;
     rc = rc == 0 ? stage_chunk_take_version(c, &state, &old, e) : rc;
     if (rc == 0) {
-        struct mill_group *g = stage_chunk_add_group(c, scan->key.data, (uint32_t)scan->key.size);
         const char *bytes = arena_copy(&c->h->arena, state.data, state.size);
         struct mill_cell cell = cell_of_msgpack((struct slice){bytes, state.size});
         cell.known = old;
-        stage_chunk_add_cell(c, &cell, false);
-        g->count = 1;
+        stage_chunk_add_value(c, scan->key, &cell, false);
     }
     return rc;
 }

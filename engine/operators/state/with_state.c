@@ -21,7 +21,6 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "operators/state/call_forms.h"
 #include "operators/state/duplicates.h"
 #include "operators/state/latest.h"
@@ -95,11 +94,6 @@ static bool drops_duplicates(const struct graph_stage *stage)
 static const struct value_type *type_of(const struct graph_stage *stage)
 {
     return drops_duplicates(stage) ? &type_of_duplicates : &state_value_type;
-}
-
-static uint64_t not_negative(int64_t time_ms)
-{
-    return time_ms < 0 ? 0 : (uint64_t)time_ms;
 }
 
 /*
@@ -582,23 +576,18 @@ static int run_first_pass(struct with_state *w, struct error *e)
 
 static void report(const struct with_state *w)
 {
-    struct host *h = w->c->h;
-    int64_t *end_ms = &h->stages[w->c->task->stage].window_end;
     const struct stage_task *t = w->c->task;
     uint64_t own_ms = w->joins_latest       ? w->latest.reached_ms
                       : w->drops_duplicates ? w->duplicates.reached_ms
                                             : w->calls.reached_ms;
-    int64_t reached_ms = t->is_second_pass ? t->watermark_ms : (int64_t)own_ms;
-    *end_ms = reached_ms > 0 && reached_ms > *end_ms ? reached_ms : *end_ms;
-    h->counts.heads[w->c->task->stage].out_of_order += w->calls.cursor.out_of_order;
+    stage_chunk_reach(w->c, t->is_second_pass ? t->watermark_ms : (int64_t)own_ms);
+    w->c->h->counts.heads[t->stage].out_of_order += w->calls.cursor.out_of_order;
     if (w->calls.cursor.out_of_order > 0) {
-        const char *label = dead_letter_label(h, w->c->stage->operator_id);
-        OWNED char *topic = text_format("order of %s", label);
-        log_warn_once(topic,
-                      "%s: a key's records arrived out of time order, and the function got them in "
-                      "that order; add { order = \"time\" } to sort them, or { order = \"arrival\" "
-                      "} if the order does not matter",
-                      label);
+        stage_chunk_warn(
+            w->c, "order",
+            "a key's records arrived out of time order, and the function got them in "
+            "that order; add { order = \"time\" } to sort them, or { order = \"arrival\" "
+            "} if the order does not matter");
     }
 }
 

@@ -9,14 +9,11 @@
  * gets its row. They are always due in the same epoch.
  */
 #include "base/check.h"
-#include "base/log.h"
-#include "base/text.h"
 #include "operators/state/with_state.h"
 #include "operators/trailing/trail.h"
 #include "operators/trailing/trailing_form.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
-#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 
 #define ARRIVALS_MAX  STAGE_CHUNK_GROUPS_MAX /* collected at once, like the next */
@@ -67,14 +64,11 @@ static int give_peers(struct trailing *t, struct error *e)
         struct input_position position = position_get(t->peers.data + at);
         at += POSITION_BYTES;
         struct mill_cell record = cell_of_msgpack(msgpack_next(buffer_slice(&t->peers), &at));
-        struct mill_group *g =
-            stage_chunk_add_group(c, t->trail.key.data, (uint32_t)t->trail.key.size);
         check(record.kind != MILL_EMPTY);
-        g->count = 1;
+        struct mill_group *g = stage_chunk_add_value(c, buffer_slice(&t->trail.key), &record, true);
         g->ordinal = t->row_count++;
         g->start_ms = (double)t->trail.step.time_ms;
         stage_chunk_carry_at(c, t->trail.step.time_ms, &position);
-        stage_chunk_add_cell(c, &record, true);
         for (uint32_t i = 0; i < count; i++) {
             stage_chunk_add_cell(c, &results[i], true);
         }
@@ -135,11 +129,9 @@ static int read_values(struct trailing *t, struct error *e)
     struct arrival *end = t->arrivals + t->arrival_count;
     for (const struct arrival *a = t->arrivals; a < end; a++) {
         if (a->record.kind != MILL_EMPTY) {
-            struct mill_group *g = stage_chunk_add_group(c, a->key.data, (uint32_t)a->key.size);
-            g->count = 1;
+            struct mill_group *g = stage_chunk_add_value(c, a->key, &a->record, false);
             g->ordinal = (uint32_t)1 << 31 | a->ordinal;
             g->start_ms = (double)a->time_ms;
-            stage_chunk_add_cell(c, &a->record, false);
         }
     }
     int rc = c->group_count > 0 ? stage_chunk_merge(c, e) : 0;
@@ -223,20 +215,14 @@ static int collect(void *context, const struct shuffle_entry *entry, struct erro
 
 static void report_shard(const struct trailing *t)
 {
-    struct host *h = t->c->h;
-    int64_t *end_ms = &h->stages[t->c->task->stage].window_end;
-    int64_t reached_ms = (int64_t)t->reached_ms;
-    *end_ms = reached_ms > 0 && reached_ms > *end_ms ? reached_ms : *end_ms;
-    h->counts.heads[t->c->task->stage].out_of_order += t->restarts;
+    stage_chunk_reach(t->c, (int64_t)t->reached_ms);
+    t->c->h->counts.heads[t->c->task->stage].out_of_order += t->restarts;
     if (t->restarts > 0) {
-        const char *label = dead_letter_label(h, t->c->stage->operator_id);
-        OWNED char *topic = text_format("order of %s", label);
-        log_warn_once(topic,
-                      "%s: a record is older than one that its key has had, so the key forgets its "
-                      "earlier records; stats counts these as out of order. This happens after "
-                      "--reset-time, or after a run of --once with records that were ahead; for "
-                      "several runs over one input, add --keep-open",
-                      label);
+        stage_chunk_warn(t->c, "order",
+                         "a record is older than one that its key has had, so the key forgets its "
+                         "earlier records; stats counts these as out of order. This happens after "
+                         "--reset-time, or after a run of --once with records that were ahead; for "
+                         "several runs over one input, add --keep-open");
     }
 }
 

@@ -19,23 +19,18 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/log.h"
 #include "base/min_max.h"
-#include "base/text.h"
 #include "operators/windows/corrections.h"
 #include "operators/windows/fill_store.h"
 #include "operators/windows/unchanged.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/json/json.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 
 #define NONE        WATERMARK_NONE
 #define NEVER       WATERMARK_END
 #define VALUE_BYTES (LIMIT_RECORD_BYTES_MAX + KIB)
-#define KEY_SHOWN   100 /* bytes, in a warning */
 
 #define SORTED_BYTES_MAX ((size_t)(8 * MIB)) /* of a refresh, in memory; then runs on disk */
 
@@ -143,10 +138,8 @@ static struct mill_cell cell_of(struct fill_result r)
 static struct mill_group *add_row(struct stage_chunk *c, struct slice key, int64_t end_ms,
                                   const struct mill_cell *cell)
 {
-    struct mill_group *g = stage_chunk_add_group(c, key.data, (uint32_t)key.size);
-    stage_chunk_add_cell(c, cell, true);
+    struct mill_group *g = stage_chunk_add_value(c, key, cell, true);
     stage_chunk_set_window(c, g, end_ms);
-    g->count = 1;
     return g;
 }
 
@@ -196,13 +189,10 @@ static void report_cut(const struct fill_run *f)
     if (c->h->counts.heads[c->task->stage].beyond_limit++ > 0 || c->h->options.is_quiet) {
         return;
     }
-    const char *label = dead_letter_label(c->h, c->stage->operator_id);
-    OWNED char *topic = text_format("fill_for of %s", label);
-    OWNED_BUFFER key = {.max = SIZE_MAX / 2};
-    (void)!json_add_key(&key, f->stored.key.data, f->stored.key.size);
-    log_warn_once(topic, "%s: the key %.*s is no longer filled, since it has had no result for %s",
-                  label, key.size < KEY_SHOWN ? (int)key.size : KEY_SHOWN, key.data,
-                  f->rule.cut_text);
+    OWNED char *key = stage_key_text(f->stored.key);
+    stage_chunk_warn(c, "fill_for",
+                     "the key %.*s is no longer filled, since it has had no result for %s",
+                     STAGE_KEY_SHOWN, key, f->rule.cut_text);
 }
 
 /*

@@ -154,11 +154,8 @@ static int run_results(struct session_run *w, struct error *e)
 static int add_result(struct session_run *w, struct mill_group *g, enum window_result result,
                       struct error *e)
 {
-    int64_t *last = &w->c->h->stages[w->c->task->stage].window_end;
     int64_t end_ms = (int64_t)g->end_ms;
-    if (result != RESULT_WITHDRAWN && end_ms > *last) {
-        *last = end_ms;
-    }
+    stage_chunk_reach(w->c, result == RESULT_WITHDRAWN ? 0 : end_ms);
     g->ordinal |= 1;
     corrections_note_result(&w->corrections, w->c, g, end_ms, result);
     w->c->h->chunk.groups[w->c->group_count++] = *g;
@@ -493,10 +490,8 @@ static int read_kept(void *context, struct merge *m, const struct shuffle_entry 
                      struct error *e)
 {
     struct session_run *w = context;
-    struct slice key = unchanged_key_of(*entry);
-    struct mill_group *g = stage_chunk_add_group(w->c, key.data, (uint32_t)key.size);
-    stage_chunk_add_cell(w->c, &(*entry)->cell, true);
-    g->count = 1;
+    struct mill_group *g =
+        stage_chunk_add_value(w->c, unchanged_key_of(*entry), &(*entry)->cell, true);
     g->start_ms = (double)(*entry)->origin;
     g->end_ms = (double)pane_header_time((*entry)->key);
     g->ordinal = (uint32_t)((int64_t)g->start_ms / w->shape->pane_ms) << 1 | 1;

@@ -1,10 +1,13 @@
 #include "pipeline/stage/stage_chunk.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/log.h"
 #include "base/min_max.h"
+#include "base/text.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/script/dead_letter.h"
@@ -16,7 +19,6 @@
 /* Keys and values that are copied for one call. */
 #define CHUNK_BYTES MIB
 
-#define KEY_SHOWN      100 /* bytes of a key in a message */
 #define BATCH_ADVISED  (LIMIT_GROUP_BYTES_MAX / 2)
 #define BATCH_SMALLEST (4 * KIB) /* of batch_bytes */
 
@@ -89,9 +91,7 @@ void stage_chunk_fold_summaries(struct stage_chunk *c, struct mill_group *g)
 void stage_chunk_add_zero(struct stage_chunk *c)
 {
     struct mill_cell zero = {.kind = MILL_NUMBER, .len = 1, .num = 0};
-    struct mill_group *g = stage_chunk_add_group(c, GLOBAL_KEY, sizeof GLOBAL_KEY - 1);
-    stage_chunk_add_cell(c, &zero, false);
-    g->count = 1;
+    stage_chunk_add_value(c, slice_of(GLOBAL_KEY), &zero, false);
 }
 
 int stage_chunk_read_key(struct stage_chunk *c, struct merge *m, const struct shuffle_entry **entry,
@@ -307,11 +307,9 @@ static void add_row(struct stage_chunk *c, struct slice key, struct slice value,
         memcpy(&time_ms, key.data + key.size, sizeof time_ms);
     }
     struct slice shown = key.size > 0 ? key : (struct slice){GLOBAL_KEY, sizeof GLOBAL_KEY - 1};
-    struct mill_group *g = stage_chunk_add_group(c, shown.data, (uint32_t)shown.size);
-    g->start_ms = time_ms;
     struct mill_cell cell = cell_of_msgpack(value);
-    stage_chunk_add_cell(c, &cell, true);
-    g->count = 1;
+    struct mill_group *g = stage_chunk_add_value(c, shown, &cell, true);
+    g->start_ms = time_ms;
     /* Several shards may give rows with one key. */
     g->ordinal = c->task->shard << 28 | ((uint32_t)c->groups_run + c->group_count - 1);
 }
@@ -351,12 +349,7 @@ int stage_chunk_run_rows(struct stage_chunk *c, struct mill_rows *rows, struct m
 
 int stage_chunk_refuse_values(struct stage_chunk *c, struct slice key, struct error *e)
 {
-    struct buffer *text = &c->h->value;
-    buffer_clear(text);
-    if (json_add_key(text, key.data, key.size) != 0) {
-        buffer_clear(text);
-    }
-    int shown = text->size < KEY_SHOWN ? (int)text->size : KEY_SHOWN;
+    OWNED char *text = stage_key_text(key);
     unsigned long long advised = c->h->graph->options.batch_bytes / 2;
     advised = advised < BATCH_ADVISED ? advised : BATCH_ADVISED;
     advised = advised > BATCH_SMALLEST ? advised : BATCH_SMALLEST;
@@ -364,7 +357,26 @@ int stage_chunk_refuse_values(struct stage_chunk *c, struct slice key, struct er
     return error_set(e, MILL_ELIMIT,
                      "%s: the key %.*s%s has more than 64 MiB of values in one batch. Start again "
                      "with smaller batches: --option batch_bytes=%llu%s",
-                     dead_letter_label(c->h, c->stage->operator_id), shown, text->data,
-                     shown < KEY_SHOWN ? "" : "...", advised / (in_mib ? MIB : KIB),
+                     dead_letter_label(c->h, c->stage->operator_id), STAGE_KEY_SHOWN, text,
+                     strlen(text) < STAGE_KEY_SHOWN ? "" : "...", advised / (in_mib ? MIB : KIB),
                      in_mib ? "MiB" : "KiB");
+}
+
+void stage_chunk_warn(const struct stage_chunk *c, const char *topic, const char *format, ...)
+{
+    char text[ERROR_MESSAGE_BYTES_MAX];
+    va_list args;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    const char *label = dead_letter_label(c->h, c->stage->operator_id);
+    OWNED char *own_topic = text_format("%s of %s", topic, label);
+    log_warn_once(own_topic, "%s: %s", label, text);
+}
+
+char *stage_key_text(struct slice key)
+{
+    OWNED_BUFFER json = {.max = SIZE_MAX / 2};
+    bool is_key = json_add_key(&json, key.data, key.size) == 0;
+    return is_key ? memory_copy(json.data, json.size) : memory_text("");
 }

@@ -38,6 +38,11 @@ struct stage_chunk {
     int (*after_run)(struct stage_chunk *c, struct error *e);
 };
 
+static inline uint64_t not_negative(int64_t time_ms)
+{
+    return time_ms < 0 ? 0 : (uint64_t)time_ms;
+}
+
 static inline struct slice stage_group_key(const struct mill_group *g)
 {
     return (struct slice){g->key, g->key_len};
@@ -68,6 +73,17 @@ static inline void stage_chunk_carry_at(struct stage_chunk *c, uint64_t time_ms,
 void stage_chunk_add_zero(struct stage_chunk *c);
 /** @param copy  false: the cell's bytes stay where they are until the chunk is run */
 void stage_chunk_add_cell(struct stage_chunk *c, const struct mill_cell *cell, bool copy);
+
+/** Add a group with one value. @param copy  as for stage_chunk_add_cell */
+static inline struct mill_group *stage_chunk_add_value(struct stage_chunk *c, struct slice key,
+                                                       const struct mill_cell *cell, bool copy)
+{
+    struct mill_group *g = stage_chunk_add_group(c, key.data, (uint32_t)key.size);
+    stage_chunk_add_cell(c, cell, copy);
+    g->count = 1;
+    return g;
+}
+
 /**
  * Add all values of the key whose first record is *entry. Afterwards *entry is the first record of
  * the next key.
@@ -98,6 +114,13 @@ uint64_t stage_chunk_pace_ms(const struct stage_chunk *c);
  * @param end_ms on the scale of window_scaled
  */
 void stage_chunk_set_window(struct stage_chunk *c, struct mill_group *g, int64_t end_ms);
+/** Note that the stage has used the watermark up to a time (job/epoch/times.h). 0: it has not. */
+static inline void stage_chunk_reach(const struct stage_chunk *c, int64_t time_ms)
+{
+    int64_t *end_ms = &c->h->stages[c->task->stage].window_end;
+    *end_ms = time_ms > 0 && time_ms > *end_ms ? time_ms : *end_ms;
+}
+
 /** Turns the last group, which is too large, into a dead letter. The group gives no result. */
 int stage_chunk_drop_last(struct stage_chunk *c, const char *message, struct error *e);
 /**
@@ -145,3 +168,12 @@ int stage_chunk_run_rows(struct stage_chunk *c, struct mill_rows *rows, struct m
 /** A key with more than LIMIT_GROUP_BYTES_MAX of values in one batch ends the job. The message
  * tells the user how to continue. @return MILL_ELIMIT */
 int stage_chunk_refuse_values(struct stage_chunk *c, struct slice key, struct error *e);
+
+/** Warn once for each topic and operator. The operator's label begins the line. */
+void stage_chunk_warn(const struct stage_chunk *c, const char *topic, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+#define STAGE_KEY_SHOWN 100 /**< bytes of a key in a message */
+
+/** Returns an encoded key as JSON. @owns the caller */
+char *stage_key_text(struct slice key);
