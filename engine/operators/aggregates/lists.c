@@ -45,11 +45,4 @@ static int run(struct stage_chunk *c, struct error *e)
     return shard_read(c->task, NULL, run_records, c, e);
 }
 
-static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
-{
-    (void)stage;
-    (void)t;
-    return true;
-}
-
-const struct stage_ops stage_lists = {.name = "lists", .run = run, .is_idle = is_idle};
+const struct stage_ops stage_lists = {.name = "lists", .run = run, .is_idle = stage_is_always_idle};

@@ -23,11 +23,4 @@ static int run(struct stage_chunk *c, struct error *e)
     return rc == 0 ? stage_chunk_flush(c, e) : rc;
 }
 
-static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
-{
-    (void)stage;
-    (void)t;
-    return true;
-}
-
-const struct stage_ops stage_top = {.name = "top", .run = run, .is_idle = is_idle};
+const struct stage_ops stage_top = {.name = "top", .run = run, .is_idle = stage_is_always_idle};

@@ -44,13 +44,6 @@ struct group_queue {
 
 /* --- reading ahead --- */
 
-static int next_entry(struct group_queue *q, struct error *e)
-{
-    int rc = merge_next(q->merge, &q->entry, e);
-    q->entry = rc == 1 ? q->entry : NULL;
-    return rc == 1 ? 0 : rc;
-}
-
 static struct slice hold(struct group_queue *q, const char *bytes, size_t size)
 {
     bool stays = size == 0 || merge_is_in_memory(q->merge);
@@ -83,7 +76,7 @@ static int add_entry(struct group_queue *q, struct row_change *c, bool is_first,
         c->delta += sign == CHANGE_REPEATED || renews ? 0 : 1;
         c->new = value;
     }
-    return next_entry(q, e);
+    return shard_step(q->merge, &q->entry, e);
 }
 
 static bool cancels_out(const struct row_change *c)
@@ -143,7 +136,7 @@ static int queue_change(struct group *g, struct error *e)
                    memcmp(q->entry->key, q->last.data, q->last.size) == 0;
     int rc = goes_on ? 0 : queue_group(g, item, e);
     if (rc != 0 || shard_is_mark(q->entry)) {
-        return rc == 0 ? next_entry(q, e) : rc;
+        return rc == 0 ? shard_step(q->merge, &q->entry, e) : rc;
     }
     struct slice key = hold(q, q->entry->key, q->entry->key_size);
     struct row_change *c = &item->change;
@@ -303,7 +296,7 @@ static int run_groups(void *context, struct merge *m, struct error *e)
     struct group *g = context;
     struct group_queue *q = g->queue;
     q->merge = m;
-    int rc = next_entry(q, e);
+    int rc = shard_step(q->merge, &q->entry, e);
     rc = rc == 0 ? refill(g, e) : rc;
     while (rc == 0 && q->count > 0) {
         rc = run_group(g, e);

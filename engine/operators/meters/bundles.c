@@ -167,10 +167,9 @@ static int find_next(struct bundles *b, struct error *e)
 {
     int rc = 0;
     do {
-        rc = merge_next(&b->merge, &b->next, e);
-    } while (rc == 1 && !is_bundle(b->next));
-    b->next = rc == 1 ? b->next : NULL;
-    return rc == 1 ? 0 : rc;
+        rc = shard_step(&b->merge, &b->next, e);
+    } while (b->next != NULL && !is_bundle(b->next));
+    return rc;
 }
 
 int bundles_divide(struct bundles *b, struct mill_shuffle *singles, struct error *e)

@@ -275,8 +275,7 @@ static int take_record(struct readings *r, const struct shuffle_entry *entry, st
 
 static bool has_earlier_key(const struct shuffle_entry *a, const struct shuffle_entry *b)
 {
-    return a->key_group != b->key_group ? a->key_group < b->key_group
-                                        : key_compare(a->key, a->key_size, b->key, b->key_size) < 0;
+    return shard_compare_key(a, b->key_group, (struct slice){b->key, b->key_size}) < 0;
 }
 
 /* End the key in hand, and run the keys that have only bundles. @param until  NULL: all */

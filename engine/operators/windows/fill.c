@@ -62,6 +62,9 @@ struct fill_run {
     struct unchanged unchanged;
     int64_t gone_ms; /* of a refresh: the last window that has expired */
 
+    struct merge *merge;
+    const struct shuffle_entry *entry; /* the next result; NULL at the end */
+
     /* The current key. */
     struct fill_latest stored; /* its latest result before the epoch */
     struct fill_result fresh;  /* its last result in this epoch */
@@ -394,22 +397,20 @@ static int end_key(struct fill_run *f, bool is_stored, struct error *e)
 
 /* --- a shard --- */
 
-static int compare_keys(const struct shuffle_entry *entry, const struct fill_latest *l)
+static bool is_at_key(const struct fill_run *f)
 {
-    if (entry->key_group != l->key_group) {
-        return entry->key_group < l->key_group ? -1 : 1;
-    }
-    return key_compare(entry->key, entry->key_size, l->key.data, l->key.size);
+    return f->entry != NULL && shard_compare_key(f->entry, f->stored.key_group, f->stored.key) == 0;
 }
 
-/* The results of the epoch, as they are read. */
-struct results {
-    struct merge *merge;
-    const struct shuffle_entry *entry;
-    int status; /* as merge_next */
-};
+/* Make the key of the next result the current key. @param is_new  the store does not have it */
+static int begin_key(struct fill_run *f, bool is_new, struct error *e)
+{
+    struct slice key = keep(&f->key, (struct slice){f->entry->key, f->entry->key_size});
+    f->stored = (struct fill_latest){f->entry->key_group, key, {.end_ms = NONE}};
+    return is_new ? 0 : fill_latest_find(&f->store, &f->stored, &f->stored_value, e);
+}
 
-static int run_key(struct fill_run *f, struct results *in, struct error *e)
+static int run_key(struct fill_run *f, struct error *e)
 {
     bool is_stored = f->stored.result.end_ms != NONE;
     if (f->is_reset) {
@@ -418,20 +419,11 @@ static int run_key(struct fill_run *f, struct results *in, struct error *e)
     f->fresh.end_ms = NONE;
     f->around = (struct neighbours){{.end_ms = NONE}, NEVER, NONE};
     int rc = 0;
-    while (rc == 0 && in->status == 1 && compare_keys(in->entry, &f->stored) == 0) {
-        rc = take_result(f, (struct slice){in->entry->cell.ptr, in->entry->cell.len}, e);
-        in->status = rc == 0 ? merge_next(in->merge, &in->entry, e) : rc;
+    while (rc == 0 && is_at_key(f)) {
+        rc = take_result(f, cell_slice(&f->entry->cell), e);
+        rc = rc == 0 ? shard_step(f->merge, &f->entry, e) : rc;
     }
-    return in->status < 0 ? in->status : end_key(f, is_stored, e);
-}
-
-/* Run the key of the next result. @param is_new  a scan has shown that the key is not stored */
-static int run_unscanned(struct fill_run *f, struct results *in, bool is_new, struct error *e)
-{
-    struct slice key = keep(&f->key, (struct slice){in->entry->key, in->entry->key_size});
-    f->stored = (struct fill_latest){in->entry->key_group, key, {.end_ms = NONE}};
-    int rc = is_new ? 0 : fill_latest_find(&f->store, &f->stored, &f->stored_value, e);
-    return rc == 0 ? run_key(f, in, e) : rc;
+    return rc == 0 ? end_key(f, is_stored, e) : rc;
 }
 
 /* With gaps_only a scan only forgets keys, so delay it until reading all keys is worthwhile. */
@@ -449,18 +441,19 @@ static int run_keys(void *context, struct merge *m, struct error *e)
     bool scans = f->is_reset || is_due(&f->rule, &f->note, f->c->task);
     struct fill_latest scanned = {0};
     int has_scanned = scans ? fill_latest_next(&f->store, &scanned, e) : 0;
-    struct results in = {.merge = m};
-    in.status = has_scanned < 0 ? has_scanned : merge_next(m, &in.entry, e);
+    f->merge = m;
+    int rc = has_scanned < 0 ? has_scanned : shard_step(m, &f->entry, e);
     f->next.due_ms = scans ? NEVER : f->note.due_ms;
-    int rc = in.status < 0 ? in.status : 0;
-    while (rc == 0 && (in.status == 1 || has_scanned == 1)) {
-        if (has_scanned == 1 && (in.status == 0 || compare_keys(in.entry, &scanned) >= 0)) {
+    while (rc == 0 && (f->entry != NULL || has_scanned == 1)) {
+        if (has_scanned == 1 && (f->entry == NULL || shard_compare_key(f->entry, scanned.key_group,
+                                                                       scanned.key) >= 0)) {
             f->stored = scanned;
-            rc = run_key(f, &in, e);
+            rc = run_key(f, e);
             has_scanned = rc == 0 ? fill_latest_next(&f->store, &scanned, e) : rc;
             rc = has_scanned < 0 ? has_scanned : 0;
         } else {
-            rc = run_unscanned(f, &in, scans, e);
+            rc = begin_key(f, scans, e);
+            rc = rc == 0 ? run_key(f, e) : rc;
         }
     }
     if (scans) {
@@ -542,32 +535,29 @@ static int add_stretch(struct fill_run *f, struct error *e)
 }
 
 /* Add the rows that a key had before the epoch. */
-static int add_key(struct fill_run *f, struct results *in, struct error *e)
+static int add_key(struct fill_run *f, struct error *e)
 {
-    struct slice key = keep(&f->key, (struct slice){in->entry->key, in->entry->key_size});
     struct neighbours *n = &f->around;
-    f->stored = (struct fill_latest){in->entry->key_group, key, {.end_ms = NONE}};
-    int rc = fill_latest_find(&f->store, &f->stored, &f->stored_value, e);
+    int rc = begin_key(f, false, e);
     for (n->right_ms = NONE; rc == 0 && n->right_ms != NEVER;) {
-        struct slice value = {in->entry->cell.ptr, in->entry->cell.len};
-        n->left = (struct fill_result){(int64_t)in->entry->order, keep(&f->left_value, value)};
+        struct slice value = keep(&f->left_value, cell_slice(&f->entry->cell));
+        n->left = (struct fill_result){(int64_t)f->entry->order, value};
         do {
-            in->status = merge_next(in->merge, &in->entry, e);
-            bool has_more = in->status == 1 && compare_keys(in->entry, &f->stored) == 0;
-            n->right_ms = has_more ? (int64_t)in->entry->order : NEVER;
+            rc = shard_step(f->merge, &f->entry, e);
+            n->right_ms = is_at_key(f) ? (int64_t)f->entry->order : NEVER;
         } while (n->right_ms == n->left.end_ms);
-        rc = in->status < 0 ? in->status : add_stretch(f, e);
+        rc = rc == 0 ? add_stretch(f, e) : rc;
     }
     return rc;
 }
 
 static int add_keys(void *context, struct merge *m, struct error *e)
 {
-    struct results in = {.merge = m};
-    in.status = merge_next(m, &in.entry, e);
-    int rc = in.status < 0 ? in.status : 0;
-    while (rc == 0 && in.status == 1) {
-        rc = add_key(context, &in, e);
+    struct fill_run *f = context;
+    f->merge = m;
+    int rc = shard_step(m, &f->entry, e);
+    while (rc == 0 && f->entry != NULL) {
+        rc = add_key(f, e);
     }
     return rc;
 }

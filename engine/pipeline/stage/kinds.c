@@ -36,6 +36,13 @@ bool stage_migrates_lazily(const struct graph_stage *stage)
     return ops->migrates_lazily != NULL && ops->migrates_lazily(stage);
 }
 
+bool stage_is_always_idle(const struct graph_stage *stage, const struct stage_task *t)
+{
+    (void)stage;
+    (void)t;
+    return true;
+}
+
 static int run_kind(struct stage_chunk *c, struct error *e)
 {
     int rc = ledgers_open(c, e);

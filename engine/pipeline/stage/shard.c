@@ -34,13 +34,6 @@ int shard_read_own(const struct stage_task *t, struct mill_shuffle *own, shard_r
     return read_merged(t, &own, 1, fn, context, e);
 }
 
-static int step_key(struct shard_key *k, struct error *e)
-{
-    int rc = merge_next(k->merge, &k->next, e);
-    k->next = rc == 1 ? k->next : NULL;
-    return rc == 1 ? 0 : rc;
-}
-
 int shard_key_each(struct shard_key *key,
                    int (*fn)(void *context, const struct shuffle_entry *record, struct error *e),
                    void *context, struct error *e)
@@ -49,7 +42,7 @@ int shard_key_each(struct shard_key *key,
     while (rc == 0 && key->next != NULL &&
            slice_equal(key->key, (struct slice){key->next->key, key->next->key_size})) {
         rc = fn == NULL || shard_is_mark(key->next) ? 0 : fn(context, key->next, e);
-        rc = rc == 0 ? step_key(key, e) : rc;
+        rc = rc == 0 ? shard_step(key->merge, &key->next, e) : rc;
     }
     return rc;
 }
@@ -64,7 +57,7 @@ static int read_each_key(void *context, struct merge *m, struct error *e)
     const struct key_reading *r = context;
     OWNED_BUFFER key = {.max = SIZE_MAX / 2};
     struct shard_key k = {.merge = m};
-    int rc = step_key(&k, e);
+    int rc = shard_step(m, &k.next, e);
     while (rc == 0 && k.next != NULL) {
         buffer_clear(&key);
         (void)!buffer_append(&key, k.next->key, k.next->key_size);

@@ -62,3 +62,20 @@ static inline bool shard_is_mark(const struct shuffle_entry *entry)
 {
     return entry->cell.kind == MILL_NUMBER && entry->cell.len == 0;
 }
+
+/** Like merge_next, but *entry is NULL at the end. @return 0, or as merge_next */
+static inline int shard_step(struct merge *m, const struct shuffle_entry **entry, struct error *e)
+{
+    int rc = merge_next(m, entry, e);
+    *entry = rc == 1 ? *entry : NULL;
+    return rc == 1 ? 0 : rc;
+}
+
+/** Compares an entry's key with another key, in the order of a shuffle. */
+static inline int shard_compare_key(const struct shuffle_entry *entry, uint16_t group,
+                                    struct slice key)
+{
+    return entry->key_group != group
+               ? entry->key_group - group
+               : slice_compare((struct slice){entry->key, entry->key_size}, key);
+}

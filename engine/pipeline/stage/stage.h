@@ -239,6 +239,8 @@ const struct stage_ops *stage_ops_of(const struct graph_stage *stage);
 uint32_t stage_state_owner(const struct graph *g, uint32_t stage);
 /** See stage_ops.migrates_lazily. */
 bool stage_migrates_lazily(const struct graph_stage *stage);
+/** As stage_ops.is_idle, for a stage that does nothing without records. */
+bool stage_is_always_idle(const struct graph_stage *stage, const struct stage_task *t);
 
 struct host;
 /** Run a shard of a stage, whatever its kind. @return as stage_ops.run */

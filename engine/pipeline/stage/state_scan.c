@@ -3,6 +3,7 @@
 #include "base/hash.h"
 #include "base/search.h"
 #include "pipeline/data/key.h"
+#include "pipeline/stage/shard.h"
 
 void state_scan_open(struct state_scan *s, const struct stage_task *task)
 {
@@ -45,14 +46,6 @@ int state_scan_next(struct state_scan *s, struct error *e)
     return rc;
 }
 
-static int compare(const struct state_scan *s, const struct shuffle_entry *entry)
-{
-    if (entry->key_group != s->key_group) {
-        return entry->key_group < s->key_group ? -1 : 1;
-    }
-    return key_compare(entry->key, entry->key_size, s->key.data, s->key.size);
-}
-
 int state_merge_next(struct state_merge *k, struct error *e)
 {
     bool is_first = !k->has_state && !k->has_records;
@@ -68,7 +61,9 @@ int state_merge_next(struct state_merge *k, struct error *e)
     if (k->states_left < 0 || k->states_left + k->entries_left == 0) {
         return k->states_left;
     }
-    int order = k->entries_left == 0 ? 1 : k->states_left == 0 ? -1 : compare(&k->scan, k->entry);
+    int order = k->entries_left == 0  ? 1
+                : k->states_left == 0 ? -1
+                                      : shard_compare_key(k->entry, k->scan.key_group, k->scan.key);
     k->has_records = order <= 0;
     k->has_state = order >= 0;
     k->key = k->has_records ? (struct slice){k->entry->key, k->entry->key_size} : k->scan.key;
