@@ -2,6 +2,7 @@
 
 #include "operators/alerts/alert_store.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/data/msgpack_member.h"
 
 /* Indexes of state_change.tally, which has the change of each count. */
 enum { KEYS, PENDING, FIRING, SILENT };
@@ -12,6 +13,7 @@ static bool is_value(struct slice value)
     return msgpack_scan(value.data, value.size, &size) == 0 && size == value.size;
 }
 
+/* Show {status, since, last, value}; of an awaited key, {status, since}. */
 static int show(const struct state_subject *s, const struct key_state *k, struct state_shown *into,
                 struct error *e)
 {
@@ -20,7 +22,20 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
     if (rc != 0 || !is_value(state.key.latest.value)) {
         return state_form_damaged(s, e);
     }
-    alert_state_show(k->items[0].value, &into->value);
+    const struct alert_key *key = &state.key;
+    struct buffer *map = &into->value;
+    bool has_since = key->status != ALERT_WELL || key->is_awaited;
+    mill_pack_map(map, (key->is_awaited ? 1u : 3u) + has_since);
+    msgpack_add_name(map, "status");
+    msgpack_add_name(map, alert_status_name(key->status));
+    if (has_since) {
+        msgpack_add_number(map, "since", (double)((int64_t)key->since_ms + state.offset_ms));
+    }
+    if (!key->is_awaited) {
+        msgpack_add_number(map, "last", (double)((int64_t)key->last_ms + state.offset_ms));
+        msgpack_add_name(map, "value");
+        (void)!buffer_append(map, key->latest.value.data, key->latest.value.size);
+    }
     return 0;
 }
 

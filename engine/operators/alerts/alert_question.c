@@ -5,14 +5,13 @@
 
 #include "base/unicode.h"
 #include "observe/inspect/question.h"
+#include "observe/inspect/state.h"
 #include "operators/alerts/alert_store.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/stage/state_view.h"
 
-#define KEYS_DEFAULT    10
-#define KEYS_MAX        10000
 #define TEXT_BYTES_MAX  (64 * KIB)
 #define PAGE_KEYS       20
 #define PAGE_TEXT_BYTES 300
@@ -76,15 +75,22 @@ static char *take_text(struct list *l, bool *is_cut)
     return text;
 }
 
-static int add_key(void *context, const struct alert_listed *alert, struct error *e)
+/* A key of the shard's list must have a value, so a missing one is damage too. */
+static int add_key(struct list *l, const struct state_place *at, struct slice key, struct error *e)
 {
-    struct list *l = context;
-    struct listed one = {.status = alert->status, .since_ms = alert->since_ms};
+    OWNED_BUFFER value = {.max = ALERT_STATE_BYTES_MAX};
+    struct alert_state s;
+    int rc = state_get(at, key_item_at(AREA_VALUE, 0, key), &value, e);
+    rc = rc >= 0 ? alert_state_read(buffer_slice(&value), &s, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    struct listed one = {.status = alert_status_name(s.key.status),
+                         .since_ms = (int64_t)s.key.since_ms + s.offset_ms};
     size_t used = 0;
-    (void)e;
-    (void)!json_add_key(&l->json, alert->key.data, alert->key.size);
+    (void)!json_add_key(&l->json, key.data, key.size);
     one.key = take_text(l, &one.is_cut);
-    one.is_cut |= cell_msgpack_to_json(alert->value, &used, &l->json) != 0;
+    one.is_cut |= cell_msgpack_to_json(s.key.latest.value, &used, &l->json) != 0;
     one.value = take_text(l, &one.is_cut);
     l->items = memory_room(l->items, l->count, &l->capacity, sizeof *l->items);
     l->items[l->count++] = one;
@@ -97,9 +103,16 @@ static int add_key(void *context, const struct alert_listed *alert, struct error
 static int pack_keys(const struct query *q, uint16_t number, struct buffer *into, struct error *e)
 {
     struct list l = {.query = q, .json.max = JSON_BYTES_MAX};
-    struct alert_visitor visitor = {q->limit, add_key, &l};
-    int rc = alert_each(&(struct state_place){q->store, .operator_number = number}, q->shards,
-                        &visitor, e);
+    int rc = 0;
+    FOR_EACH_SHARD (shard, q->shards) {
+        struct state_place at = {q->store, number, .shard = shard};
+        OWNED_CURSOR keys;
+        state_cursor_open(&keys, &at, state_area(AREA_INDEX));
+        for (uint32_t n = 0; n < q->limit && rc == 0 && (rc = state_cursor_next(&keys, e)) == 1;
+             n++) {
+            rc = add_key(&l, &at, keys.item.key, e);
+        }
+    }
     keep_first(&l, q->limit);
     pack_array(into, l.count);
     for (uint32_t i = 0; i < l.count; i++) {
@@ -108,8 +121,7 @@ static int pack_keys(const struct query *q, uint16_t number, struct buffer *into
         pack_text(into, "status", l.items[i].status);
         pack_number(into, "since", (double)l.items[i].since_ms);
         pack_text(into, "value", l.items[i].value);
-        pack_name(into, "is_cut");
-        pack_boolean(into, l.items[i].is_cut);
+        pack_flag(into, "is_cut", l.items[i].is_cut);
     }
     keep_first(&l, 0);
     memory_free(l.items);
@@ -163,20 +175,12 @@ static int pack_alerts(const struct query *q, struct buffer *into, struct error 
 
 static struct query query_of_request(struct slice request)
 {
-    double limit = pack_find_number(request, "limit", KEYS_DEFAULT);
     return (struct query){
         .shards = SHARDS_ALL,
         .name = pack_find_text(request, "operator", ""),
-        .limit = !(limit >= 0)      ? KEYS_DEFAULT
-                 : limit < KEYS_MAX ? (uint32_t)limit
-                                    : KEYS_MAX,
+        .limit = inspect_state_limit(request),
         .text_bytes = TEXT_BYTES_MAX,
     };
-}
-
-static uint32_t limit_of(struct slice request)
-{
-    return query_of_request(request).limit;
 }
 
 /* In a cluster, the store also has old copies of other instances' keys. */
@@ -271,7 +275,7 @@ const struct question_ops question_alerts = {
     .name = "alerts",
     .answer = answer_running,
     .answer_stored = answer_stored,
-    .limit_of = limit_of,
+    .limit_of = inspect_state_limit,
     .merge = merge_answers,
     .pack_for_page = pack_for_page,
     .merge_for_page = merge_for_page,

@@ -1,9 +1,6 @@
 #include "operators/alerts/alert_store.h"
 
-#include <string.h>
-
 #include "base/check.h"
-#include "pipeline/data/msgpack.h"
 
 enum {
     IS_BY_CLOCK = 1,
@@ -96,42 +93,13 @@ void alert_state_write(const struct alert_state *s, struct buffer *into)
     check(rc == 0);
 }
 
-static void pack_word(struct buffer *into, const char *word)
-{
-    mill_pack_string(into, word, strlen(word));
-}
-
-static const char *name_of(enum alert_status status)
+const char *alert_status_name(enum alert_status status)
 {
     static const char *const names[] = {[ALERT_WELL] = "well",
                                         [ALERT_PENDING] = "pending",
                                         [ALERT_FIRING] = "firing",
                                         [ALERT_SILENT] = "silent"};
     return names[status];
-}
-
-void alert_state_show(struct slice stored, struct buffer *into)
-{
-    struct alert_state s;
-    if (alert_state_read(stored, &s, NULL) != 0) {
-        mill_pack_nil(into);
-        return;
-    }
-    bool has_since = s.key.status != ALERT_WELL || s.key.is_awaited;
-    mill_pack_map(into, (s.key.is_awaited ? 1u : 3u) + has_since);
-    pack_word(into, "status");
-    pack_word(into, name_of(s.key.status));
-    if (has_since) {
-        pack_word(into, "since");
-        mill_pack_number(into, (double)((int64_t)s.key.since_ms + s.offset_ms));
-    }
-    if (s.key.is_awaited) {
-        return;
-    }
-    pack_word(into, "last");
-    mill_pack_number(into, (double)((int64_t)s.key.last_ms + s.offset_ms));
-    pack_word(into, "value");
-    (void)!buffer_append(into, s.key.latest.value.data, s.key.latest.value.size);
 }
 
 /* --- the note --- */
@@ -177,37 +145,4 @@ void alert_list_change(const struct state_place *at, struct slice key, struct al
     if (is_listed) {
         state_put(at, key_item_at(AREA_INDEX, after.since_ms, key), STATE_EMPTY);
     }
-}
-
-static int visit_listed(const struct state_place *at, struct slice key,
-                        const struct alert_visitor *v, struct error *e)
-{
-    OWNED_BUFFER value = {.max = ALERT_STATE_BYTES_MAX};
-    struct alert_state s;
-    int rc = state_get(at, key_item_at(AREA_VALUE, 0, key), &value, e);
-    if (rc != 1) {
-        return rc == 0 ? damaged(e) : rc;
-    }
-    rc = alert_state_read(buffer_slice(&value), &s, e);
-    if (rc != 0) {
-        return rc;
-    }
-    struct alert_listed alert = {key, name_of(s.key.status), (int64_t)s.key.since_ms + s.offset_ms,
-                                 s.key.latest.value};
-    return v->visit(v->context, &alert, e);
-}
-
-int alert_each(const struct state_place *at, uint32_t shards, const struct alert_visitor *v,
-               struct error *e)
-{
-    int rc = 0;
-    FOR_EACH_SHARD (shard, shards) {
-        OWNED_CURSOR list;
-        state_cursor_open(&list, STATE_BESIDE(at, shard), state_area(AREA_INDEX));
-        for (uint32_t n = 0; n < v->shard_max && rc == 0 && (rc = state_cursor_next(&list, e)) == 1;
-             n++) {
-            rc = visit_listed(at, list.item.key, v, e);
-        }
-    }
-    return rc;
 }

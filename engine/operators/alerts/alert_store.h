@@ -37,21 +37,6 @@ struct alert_counts {
     uint64_t resolved_rows;
 };
 
-/** A key that fires or is silent. All fields are borrowed. */
-struct alert_listed {
-    struct slice key;   /**< encoded */
-    const char *status; /**< "firing" or "silent" */
-    int64_t since_ms;
-    struct slice value; /**< msgpack */
-};
-
-struct alert_visitor {
-    uint32_t shard_max; /**< keys of each shard: the first by since_ms */
-    /** @return 0 to go on */
-    int (*visit)(void *context, const struct alert_listed *alert, struct error *e);
-    void *context;
-};
-
 struct alert_state {
     struct alert_key key;
     bool is_by_clock;
@@ -62,8 +47,7 @@ struct alert_state {
 int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e);
 /** @param into  is cleared; it must have room for ALERT_STATE_BYTES_MAX */
 void alert_state_write(const struct alert_state *s, struct buffer *into);
-/** Append what people see: {status, since, last, value}; of an awaited key, {status, since}. */
-void alert_state_show(struct slice stored, struct buffer *into);
+const char *alert_status_name(enum alert_status status);
 
 struct alert_note {
     uint64_t judged_by; /**< a hash of the script, and of what it reads */
@@ -87,7 +71,3 @@ void alert_list_change(const struct state_place *at, struct slice key, struct al
 
 /** Return the counts without reading any keys. @param shards  a bit for each shard to count */
 struct alert_counts alert_count(const struct state_place *at, uint32_t shards);
-/** Visit the keys that fire or are silent, shard by shard.
- * @return 0, what the visitor returned, MILL_ECORRUPT, MILL_EIO */
-int alert_each(const struct state_place *at, uint32_t shards, const struct alert_visitor *v,
-               struct error *e);
