@@ -55,7 +55,7 @@ static int follow(struct state_change *c, const struct key_state *k, bool is_put
     c->tally[FIRING] += state.key.status == ALERT_FIRING ? more : 0;
     c->tally[SILENT] += state.key.status == ALERT_SILENT ? more : 0;
     if (alert_is_active(state.key.status)) {
-        state_change_index(c, key_item_at(AREA_INDEX, state.key.since_ms, k->key), is_put);
+        state_change_item(c, key_item_at(AREA_INDEX, state.key.since_ms, k->key), is_put);
     }
     return 0;
 }

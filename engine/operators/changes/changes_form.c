@@ -126,8 +126,7 @@ static int set_latest(const struct state_subject *s, const struct key_state *k, 
     (void)!bytes_add_u64(&bytes, row.seen_ms);
     (void)!buffer_append(&bytes, version.data, version.size);
     (void)!buffer_append(&bytes, value.data, value.size);
-    struct key_item group = key_state_item(k, AREA_GROUP, 0, buffer_slice(&bytes));
-    key_items_add(into, &group);
+    key_items_put(into, k, AREA_GROUP, 0, buffer_slice(&bytes));
     return 0;
 }
 
@@ -161,10 +160,10 @@ static int follow_latest(struct state_change *c, const struct key_state *k, bool
         return state_form_damaged(c->subject, e);
     }
     if (row.indexed_ms != 0) {
-        state_change_index(c, key_item_at(AREA_PANE, row.indexed_ms, k->key), is_put);
+        state_change_item(c, key_item_at(AREA_PANE, row.indexed_ms, k->key), is_put);
     }
     if (k->items[0].time_ms == 0) {
-        state_change_index(c, key_item_at(AREA_PANE, 1, k->key), is_put);
+        state_change_item(c, key_item_at(AREA_PANE, 1, k->key), is_put);
     }
     return 0;
 }

@@ -165,8 +165,7 @@ static int detach(const struct state_subject *s, const struct key_state *k, stru
         rc = join_record_add(&value, &r);
     }
     walk_close(&w);
-    struct key_item item = key_state_item(k, AREA_VALUE, 0, buffer_slice(&value));
-    key_items_add(into, &item);
+    key_items_put(into, k, AREA_VALUE, 0, buffer_slice(&value));
     return rc;
 }
 

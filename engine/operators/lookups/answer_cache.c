@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/types/state_map.h"
 
 #define HEADER_BYTES (2 * sizeof(uint64_t))
@@ -135,11 +136,18 @@ int answer_cache_remove_expired(const struct answer_cache *c, struct error *e)
     return walk(c, remove_entry, e);
 }
 
-void answer_cache_show(struct slice stored, struct buffer *into)
+/* --- the form --- */
+
+static int show(const struct state_subject *s, const struct key_state *k, struct state_shown *shown,
+                struct error *e)
 {
+    struct slice stored = k->items[0].value;
+    struct buffer *into = &shown->value;
+    (void)s;
+    (void)e;
     if (stored.size < HEADER_BYTES) {
         mill_pack_nil(into);
-        return;
+        return 0;
     }
     bool is_found = stored.size > HEADER_BYTES;
     mill_pack_map(into, 2u + is_found);
@@ -150,4 +158,12 @@ void answer_cache_show(struct slice stored, struct buffer *into)
     msgpack_add_number(into, "asked_at", (double)bytes_get_u64(stored.data + sizeof(uint64_t)));
     msgpack_add_name(into, "found");
     mill_pack_boolean(into, is_found);
+    return 0;
+}
+
+const struct state_form *answer_cache_form_of(const char *kind)
+{
+    static const struct state_form form = {
+        .areas = AREA_BIT(AREA_VALUE), .has_values = true, .is_cache = true, .show = show};
+    return strcmp(kind, "lookup") == 0 ? &form : NULL;
 }

@@ -9,7 +9,7 @@
  * another hash counts as expired. Times are those of the wall clock, so that the instances of a
  * cluster agree on them; a jump of that clock only makes answers expire.
  *
- * @thread as stage_ops.run; answer_cache_has_expired and answer_cache_show: the coordinator, too
+ * @thread as stage_ops.run; answer_cache_has_expired and the form: the coordinator, too
  */
 #pragma once
 
@@ -52,5 +52,5 @@ bool answer_cache_has_expired(const struct answer_cache *c);
  */
 int answer_cache_remove_expired(const struct answer_cache *c, struct error *e);
 
-/** Append what people see of a state, as msgpack. */
-void answer_cache_show(struct slice stored, struct buffer *into);
+/** As stage_ops.form_of. */
+const struct state_form *answer_cache_form_of(const char *kind);

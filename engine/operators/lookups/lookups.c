@@ -29,7 +29,6 @@
 #include "operators/lookups/answer_cache.h"
 #include "operators/lookups/answer_field.h"
 #include "operators/lookups/known_keys.h"
-#include "operators/lookups/lookup_form.h"
 #include "operators/lookups/outcomes.h"
 #include "operators/lookups/walk.h"
 #include "pipeline/data/cell.h"
@@ -737,7 +736,7 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 
 const struct stage_ops stage_lookups = {
     .name = "lookups",
-    .form_of = lookup_form_of,
+    .form_of = answer_cache_form_of,
     .has_values = true,
     .has_one_task = true,
     .open = open_lookup,

@@ -67,8 +67,7 @@ static int set_calls(const struct state_subject *s, const struct key_state *k, s
     state_value_begin(&v.times, v.indexed_ms, &stored);
     (void)!value_version_add(&stored, s->version);
     (void)!buffer_append(&stored, value.data, value.size);
-    struct key_item item = key_state_item(k, AREA_VALUE, 0, buffer_slice(&stored));
-    key_items_add(into, &item);
+    key_items_put(into, k, AREA_VALUE, 0, buffer_slice(&stored));
     return rc;
 }
 

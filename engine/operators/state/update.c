@@ -138,8 +138,7 @@ static int set_update(const struct state_subject *s, const struct key_state *k, 
     (void)e;
     (void)!value_version_add(&stored, s->version);
     (void)!buffer_append(&stored, value.data, value.size);
-    struct key_item item = key_state_item(k, AREA_VALUE, 0, buffer_slice(&stored));
-    key_items_add(into, &item);
+    key_items_put(into, k, AREA_VALUE, 0, buffer_slice(&stored));
     return 0;
 }
 

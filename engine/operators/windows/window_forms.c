@@ -131,8 +131,7 @@ static int add_pane(const struct state_subject *s, const struct key_state *k, ui
 {
     OWNED_BUFFER part = {.max = BYTES_MAX};
     int rc = window_value_write(s, value, &part, e);
-    struct key_item item = key_state_item(k, AREA_PANE, time_ms, buffer_slice(&part));
-    key_items_add(into, &item);
+    key_items_put(into, k, AREA_PANE, time_ms, buffer_slice(&part));
     return rc;
 }
 
@@ -382,8 +381,7 @@ static int add_idle_note(const struct state_subject *s, const struct key_state *
     if (now_ms > 0) {
         bytes_put_u64(note, (uint64_t)now_ms);
         bytes_put_u64(note + TIME_BYTES, (uint64_t)now_ms);
-        struct key_item p = key_state_item(k, AREA_VALUE, 0, (struct slice){note, sizeof note});
-        key_items_add(into, &p);
+        key_items_put(into, k, AREA_VALUE, 0, (struct slice){note, sizeof note});
     }
     return 0;
 }
@@ -493,7 +491,7 @@ static int follow_sessions(struct state_change *c, const struct key_state *k, bo
     for (const struct key_item *p = k->items; p < k->items + k->count; p++) {
         struct stored_session s;
         if (p->area == AREA_KEPT && stored_sessions_read_item(p, &s) && s.home == SESSION_KEPT) {
-            state_change_index(c, key_item_at(AREA_EARLIER, time_in_rest(p), k->key), is_put);
+            state_change_item(c, key_item_at(AREA_EARLIER, time_in_rest(p), k->key), is_put);
         }
     }
     return 0;

@@ -92,10 +92,11 @@ struct key_state key_state_in(const struct key_state *k, enum key_area area)
     return in;
 }
 
-struct key_item key_state_item(const struct key_state *k, enum key_area area, uint64_t time_ms,
-                               struct slice value)
+void key_items_put(struct key_items *list, const struct key_state *k, enum key_area area,
+                   uint64_t time_ms, struct slice value)
 {
-    return (struct key_item){k->key, k->group, (uint8_t)area, time_ms, {"", 0}, value};
+    key_items_add(list,
+                  &(struct key_item){k->key, k->group, (uint8_t)area, time_ms, {"", 0}, value});
 }
 
 /* --- reading some groups of one shard --- */

@@ -42,9 +42,9 @@ struct key_state key_items_sort(struct key_items *list, const struct key_state *
 struct key_state key_state_of(struct slice key);
 /** The items in one area. */
 struct key_state key_state_in(const struct key_state *k, enum key_area area);
-/** An item of the key, without `rest`. */
-struct key_item key_state_item(const struct key_state *k, enum key_area area, uint64_t time_ms,
-                               struct slice value);
+/** Adds an item of a key, without `rest`, and copies its bytes. */
+void key_items_put(struct key_items *list, const struct key_state *k, enum key_area area,
+                   uint64_t time_ms, struct slice value);
 
 struct key_reader {
     struct store *store;

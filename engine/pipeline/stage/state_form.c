@@ -322,10 +322,10 @@ int state_form_show_versioned(const struct state_subject *s, struct slice stored
     return state_form_add_value(stored, &into->value) ? 0 : state_form_damaged(s, e);
 }
 
-void state_change_index(struct state_change *c, struct key_item item, bool is_put)
+void state_change_item(struct state_change *c, struct key_item item, bool is_put)
 {
     if (is_put) {
-        state_put(&c->at, item, STATE_EMPTY);
+        state_put(&c->at, item, item.value);
     } else {
         state_remove(&c->at, item);
     }

@@ -156,8 +156,8 @@ void state_form_add_histogram(struct slice sketch, struct buffer *into);
 /** Show a value that may have a version (pipeline/state/value_version.h). */
 int state_form_show_versioned(const struct state_subject *s, struct slice stored,
                               struct state_shown *into, struct error *e);
-/** Put an item that only has to exist, or remove it. */
-void state_change_index(struct state_change *c, struct key_item item, bool is_put);
+/** Put an item with its value, or remove it. */
+void state_change_item(struct state_change *c, struct key_item item, bool is_put);
 
 /** The shard of a subject that has a key group, to be read. It lives until the end of the block. */
 #define STATE_OF_SUBJECT(s, group)                                                                 \

@@ -123,7 +123,7 @@ static void change_deadline(struct changing *c, const struct key_item *value, bo
     uint64_t time_ms = type != NULL ? value_type_indexed_ms(type, value->value) : 0;
     if (time_ms != 0) {
         struct key_item index = key_item_at(value_type_index(type), time_ms, value->key);
-        state_change_index(&c->change, index, is_put);
+        state_change_item(&c->change, index, is_put);
     }
 }
 
@@ -132,11 +132,7 @@ static int change_items(struct changing *c, const struct key_state *k, bool is_p
     const struct state_subject *s = &c->of->subject;
     for (const struct key_item *p = k->items; p < k->items + k->count && p->area != AREA_HELD;
          p++) {
-        if (is_put) {
-            state_put(&c->change.at, *p, p->value);
-        } else {
-            state_remove(&c->change.at, *p);
-        }
+        state_change_item(&c->change, *p, is_put);
         if (p->area == AREA_VALUE) {
             change_deadline(c, p, is_put);
         }
@@ -157,12 +153,10 @@ static int replace(struct changing *c, const struct key_state *old, const struct
         key_items_add(&c->held, &held.items[i]);
     }
     if (key_state_in(old, AREA_HELD).count > 0) {
-        struct key_item mark = key_state_item(old, AREA_HELD, 0, (struct slice){"", 0});
-        key_items_add(&c->changed, &mark);
+        key_items_put(&c->changed, old, AREA_HELD, 0, (struct slice){"", 0});
     }
     if (key_state_in(old, AREA_VALUE).count > 0) {
-        struct key_item mark = key_state_item(old, AREA_VALUE, 0, (struct slice){"", 0});
-        key_items_add(&c->erased, &mark);
+        key_items_put(&c->erased, old, AREA_VALUE, 0, (struct slice){"", 0});
     }
     c->of->set_count += new->count > 0;
     c->of->deleted_count += new->count == 0 && old->count > 0;
