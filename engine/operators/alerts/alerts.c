@@ -621,7 +621,6 @@ static int run(struct stage_chunk *c, struct error *e)
     a.rules.is_withheld = a.at.is_withheld;
     a.rules.unheard_from_ms = a.at.heard_ms;
     a.rules.unheard_until_ms = a.at.is_by_clock ? a.at.due_ms : 0;
-    arena_init(&a.arena);
     state_values_init(&a.values, c, &alert_value_type, KEYS_MAX);
     int rc = run_shard(&a, e);
     stage_chunk_reach(c, a.at.is_by_clock ? 0 : (int64_t)a.reached_ms);

@@ -83,13 +83,6 @@ static int read_stored(struct row stored, struct side_row *row, struct error *e)
     return is_sound ? 0 : row_set_damaged(e);
 }
 
-static struct row_place place_of(const struct join *j, struct slice tag)
-{
-    struct row_place place = j->g->place;
-    place.tag = tag;
-    return place;
-}
-
 static int write_change(struct join *j, const struct side_row *row, const struct row_change *c,
                         struct error *e)
 {
@@ -201,7 +194,7 @@ static int next_row(struct spool_reader *rows, struct side_row *row, struct erro
 static int take_right(struct join *j, struct error *e)
 {
     struct group *g = j->g;
-    struct row_place place = place_of(j, right_tag);
+    struct row_place place = row_place_tagged(j->g->place, right_tag);
     buffer_clear(&j->right);
     if (!change_reader_is_at(&g->changes, right_tag)) {
         return buffer_append(&j->right, j->old_right.data, j->old_right.size);
@@ -222,7 +215,7 @@ static int load_right(struct join *j, struct error *e)
     if (j->is_loaded) {
         return 0;
     }
-    struct row_place place = place_of(j, right_tag);
+    struct row_place place = row_place_tagged(j->g->place, right_tag);
     struct row_cursor cursor;
     OWNED_SPOOL_READER changes = {.spool = &j->changed};
     struct side_row changed = no_row;
@@ -284,7 +277,7 @@ static int meet_stored(struct join *j, struct row_cursor *cursor, const struct s
 static int take_left(struct join *j, struct slice old, struct error *e)
 {
     struct group *g = j->g;
-    struct row_place place = place_of(j, left_tag);
+    struct row_place place = row_place_tagged(j->g->place, left_tag);
     struct row_cursor cursor;
     bool reads_all = j->changed.count > 0 || g->c->gives_all;
     int rc = row_cursor_open(&cursor, &place, old, (struct slice){"", 0}, e);

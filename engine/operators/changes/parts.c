@@ -206,9 +206,8 @@ static struct row_wants wants_of(const struct parts *p, enum part_kind kind)
 static int run_set(struct parts *p, struct part *part, const struct row_place *group,
                    struct slice key, struct change_reader *changes, struct error *e)
 {
-    struct row_place place = *group;
+    struct row_place place = row_place_tagged(*group, part->tag);
     struct buffer *state = scratch(p, 0);
-    place.tag = part->tag;
     part->has_run = true;
     int rc = 0;
     if (kind_of(part->tag) == PART_FOLD) {

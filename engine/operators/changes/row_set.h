@@ -25,6 +25,12 @@ struct row_place {
     struct slice tag;
 };
 
+static inline struct row_place row_place_tagged(struct row_place group, struct slice tag)
+{
+    group.tag = tag;
+    return group;
+}
+
 struct row {
     struct slice name;
     struct slice value;

@@ -107,13 +107,6 @@ static void note_staying(struct sessions *s, const struct row_session *session)
     *first_ms = min_u64(*first_ms, session->last_ms);
 }
 
-static struct row_place set_place(const struct sessions *s, struct slice tag)
-{
-    struct row_place place = s->g->place;
-    place.tag = tag;
-    return place;
-}
-
 /* --- rows and sessions in spools --- */
 
 static int read_time(struct timed_row *r, struct error *e)
@@ -382,7 +375,7 @@ static int seek_row(struct sessions *s, uint64_t from_ms, struct error *e)
     if (m->stored.is_stored && m->stored.time_ms >= from_ms) {
         return 0;
     }
-    struct row_place place = set_place(s, SESSION_ROWS_TAG);
+    struct row_place place = row_place_tagged(s->g->place, SESSION_ROWS_TAG);
     row_cursor_close(&m->cursor);
     buffer_clear(&s->bytes);
     mill_change_number(&s->bytes, "", 0, (double)from_ms);
@@ -437,7 +430,7 @@ static int make_sessions(struct sessions *s, struct error *e)
 static int write_sessions(struct sessions *s, struct error *e)
 {
     static const struct row_wants wants = {.count = 1, .bytes = KIB};
-    struct row_place place = set_place(s, SESSION_SET_TAG);
+    struct row_place place = row_place_tagged(s->g->place, SESSION_SET_TAG);
     OWNED_SPOOL_READER olds = {.spool = &s->old};
     OWNED_SPOOL_READER news = {.spool = &s->new};
     struct touched old = no_session;
@@ -472,7 +465,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     if (rc != 0) {
         return rc;
     }
-    struct row_place place = set_place(s, SESSION_ROWS_TAG);
+    struct row_place place = row_place_tagged(s->g->place, SESSION_ROWS_TAG);
     rc = row_writer_open(&s->row_writer, &place, s->set.rows, (struct row_wants){.count = 1}, e);
     rc = rc == 0 ? make_sessions(s, e) : rc;
     rc = rc == 0 ? write_sessions(s, e) : rc;

@@ -69,8 +69,7 @@ static int take_change(struct shown *s, const struct row_change *c, struct error
 
 static int take_changes(struct shown *s, struct group *g, struct slice set, struct error *e)
 {
-    struct row_place place = g->place;
-    place.tag = rows_tag;
+    struct row_place place = row_place_tagged(g->place, rows_tag);
     buffer_clear(&s->set);
     int rc = row_writer_open(&s->writer, &place, set, (struct row_wants){.count = 2}, e);
     for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
@@ -162,10 +161,9 @@ static int show_rows(struct shown *s, struct group *g, struct row_head head, str
 /* For a refresh. The row has not changed, so the store has it. */
 static int give_again(struct shown *s, struct group *g, struct slice set, struct error *e)
 {
-    struct row_place place = g->place;
+    struct row_place place = row_place_tagged(g->place, rows_tag);
     struct row_cursor cursor;
     struct change_version v;
-    place.tag = rows_tag;
     int rc = row_cursor_open(&cursor, &place, set, s->name, e);
     rc = rc == 0 ? row_cursor_next(&cursor, e) : rc;
     if (rc == 1) {

@@ -60,7 +60,6 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, uint32_t keys_max
     };
     struct value_life life = join_keep_life(c->stage, c->task);
     state_values_init(&k->values, c, &join_value_type, keys_max);
-    arena_init(&k->arena);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
     buffer_init(&k->page, k->value.max);
     join_parts_init(&k->parts, STATE_OF(c->task), c->h->options.spill_folder);

@@ -651,8 +651,6 @@ static int run(struct stage_chunk *c, struct error *e)
         .follows_join = settings_flag(&c->stage->settings, "follows_join"),
         .keys = memory_alloc(KEYS_MAX * sizeof *w.keys),
     };
-    arena_init(&w.arena);
-    arena_init(&w.large.values);
     shuffle_init(&w.large.sorted, c->h->options.spill_folder, SORTED_MAX);
     int rc = join_keep_init(&w.keep, c, KEYS_MAX, e);
     rc = rc == 0 ? run_shard(&w, e) : rc;

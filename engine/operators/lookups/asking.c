@@ -85,7 +85,6 @@ int asking_open(struct asking *a, struct stage_server *server, const struct sett
         .trial_keys = settings_flag(settings, "is_question") ? 0 : LIMIT_LOOKUP_TRIAL_KEYS,
         .trial_us = LIMIT_LOOKUP_TRIAL_MS * INT64_C(1000),
     };
-    arena_init(&a->arena);
     a->settings = options->is_trial ? with_short_timeouts(settings, &a->arena) : *settings;
     given_answers_init(&a->given, given != NULL ? given : "");
     keyset_init(&a->given_up, GIVEN_UP_KEYS_MAX, GIVEN_UP_BYTES_MAX);

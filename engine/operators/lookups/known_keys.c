@@ -10,7 +10,6 @@ void known_keys_init(struct known_keys *k, uint32_t count_max)
 {
     *k = (struct known_keys){.items = NULL};
     keyset_init(&k->set, count_max, KEYS_BYTES_MAX);
-    arena_init(&k->answers);
 }
 
 void known_keys_deinit(struct known_keys *k)

@@ -579,7 +579,6 @@ static uint64_t end_of_portion(const struct lookup *l, uint64_t first)
 static int give_next_portion(struct lookup *l, struct giving *to, struct error *e)
 {
     struct taken t = {.items = NULL};
-    arena_init(&t.arena);
     pthread_mutex_lock(&l->lock);
     to->number = l->read;
     uint64_t end = end_of_portion(l, l->read);

@@ -236,7 +236,6 @@ int outcomes_find(struct outcomes *o, struct mill_shuffle *keys, struct asking *
         .expired_ms = expired_ms,
     };
     state_lookup_init(&s.stored, STATE_OF(c->task), STAGE_CHUNK_GROUPS_MAX);
-    arena_init(&s.missing_keys);
     int rc = answer_cache_remove_expired(&s.cache, e);
     rc = rc == 0 ? search_all(&s, keys, e) : rc;
     walk_close(&s.earlier);

@@ -143,7 +143,6 @@ static struct slice get_item(struct match_store *store, uint32_t number)
 static bool read_whole(const struct key_state *k, struct whole *w)
 {
     *w = (struct whole){.store.get = get_item, .parts = key_state_in(k, AREA_GROWING)};
-    arena_init(&w->arena);
     struct state_value value;
     struct mill_cell cell = {.kind = MILL_EMPTY};
     if (k->items[0].area == AREA_VALUE && state_value_read(k->items[0].value, &value, NULL) == 0) {

@@ -35,7 +35,6 @@ void matcher_init(struct mill_match *m, const struct pattern *pattern, struct ma
         m->may_end |= required >> (step + 1) == 0 ? bit(step) : 0;
     }
     buffer_init(&m->own, LIMIT_STATE_VALUE_BYTES_MAX);
-    arena_init(&m->arena);
 }
 
 void matcher_deinit(struct mill_match *m)

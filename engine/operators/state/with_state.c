@@ -619,7 +619,6 @@ int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct e
     calls_init(&w.calls, c, &rules, machine);
     latest_init(&w.latest, c, &rules);
     duplicates_init(&w.duplicates, c, &rules);
-    arena_init(&w.arena);
     state_values_init(&w.values, c, type_of(c->stage), KEYS_MAX);
     int rc = c->task->is_second_pass ? shard_read(c->task, NULL, run_entries, &w, e)
                                      : run_first_pass(&w, e);

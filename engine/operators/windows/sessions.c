@@ -516,7 +516,6 @@ static int run(struct stage_chunk *c, struct error *e)
         .merged = memory_alloc((STAGE_CHUNK_GROUPS_MAX + 1) * sizeof *w.merged),
     };
     struct migration migration;
-    arena_init(&w.arena);
     session_writer_init(&w.open, c, KEYS_MAX);
     unchanged_init(&w.unchanged, c, false);
     int rc = migration_begin(&migration, c, add_migrating, &w, e);

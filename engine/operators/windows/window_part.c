@@ -35,10 +35,6 @@ static int get_value(const struct stage_chunk *c, struct slice bytes, struct mil
 {
     uint16_t old = 0;
     size_t size = 0;
-    if (bytes.size == 1 && bytes.data[0] == LOST) {
-        *cell = lost_before();
-        return 0;
-    }
     int rc = stage_chunk_take_version(c, &bytes, &old, e);
     if (rc == 0 && (msgpack_scan(bytes.data, bytes.size, &size) != 0 || size != bytes.size)) {
         return shard_damaged_window(e);
@@ -52,10 +48,6 @@ static int get_value(const struct stage_chunk *c, struct slice bytes, struct mil
 static int get_summary(const struct stage_chunk *c, struct slice bytes, struct mill_cell *cell,
                        struct error *e)
 {
-    if (bytes.size == 1 && bytes.data[0] == LOST) {
-        *cell = lost_before();
-        return 0;
-    }
     struct buffer *own = &c->h->value;
     struct slice adopted = bytes;
     int rc = summary_adopt(c->stage->summary, &adopted, own);
@@ -75,6 +67,10 @@ int window_part_get(const struct stage_chunk *c, struct slice bytes, struct mill
 {
     if (combine_has_numbers(c->stage->combine)) {
         return combine_read(c->stage->combine, bytes, cell) ? 0 : shard_damaged_window(e);
+    }
+    if (bytes.size == 1 && bytes.data[0] == LOST) {
+        *cell = lost_before();
+        return 0;
     }
     return c->stage->combine == COMBINE_SUMMARY ? get_summary(c, bytes, cell, e)
                                                 : get_value(c, bytes, cell, e);

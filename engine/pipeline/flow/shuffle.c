@@ -16,8 +16,6 @@
 void shuffle_init(struct mill_shuffle *s, const char *spill_folder, size_t bytes_max)
 {
     *s = (struct mill_shuffle){.spill_folder = spill_folder, .bytes_max = bytes_max};
-    arena_init(&s->keys);
-    arena_init(&s->arena);
     spill_init(&s->spill);
 }
 
@@ -374,7 +372,6 @@ int shuffle_spill(struct mill_shuffle *s)
         return s->error.code;
     }
     s->run_count++;
-    s->spilled_bytes = s->spill.size;
     forget_entries(s);
     return 0;
 }
@@ -384,7 +381,6 @@ void shuffle_clear(struct mill_shuffle *s)
     forget_entries(s);
     s->run_count = 0;
     s->packed_count = 0;
-    s->spilled_bytes = 0;
     error_clear(&s->error);
     if (s->spill.fd >= 0) {
         spill_reset(&s->spill);

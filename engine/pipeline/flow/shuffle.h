@@ -102,8 +102,7 @@ struct mill_shuffle {
     struct packed_run *packed; /**< runs of a cluster's instances, in the order of their arrival */
     uint32_t packed_count;
     uint32_t packed_capacity;
-    uint64_t spilled_bytes; /**< since the epoch began, for stats */
-    struct error error;     /**< of the first write that failed, until shuffle_clear */
+    struct error error; /**< of the first write that failed, until shuffle_clear */
 };
 
 void shuffle_init(struct mill_shuffle *s, const char *spill_folder, size_t bytes_max);

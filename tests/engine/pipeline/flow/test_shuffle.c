@@ -238,11 +238,11 @@ static void what_does_not_fit_goes_to_disk(void **state)
         assert_true(shuffle_memory(&s) < 10200);
     }
     assert_in_range(s.run_count, 5, 20);
-    assert_true(s.spilled_bytes > 30000);
+    assert_true(s.spill.size > 30000);
     assert_int_equal(folder_count(folder), 0); /* files without names */
     shuffle_clear(&s);
     assert_int_equal(s.run_count, 0);
-    assert_true(s.spilled_bytes == 0);
+    assert_true(s.spill.size == 0);
     assert_true(shuffle_memory(&s) == 0);
     assert_int_equal(add_number(&s, "key", 5, 0), 0);
     shuffle_seal(&s);
