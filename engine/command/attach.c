@@ -15,10 +15,10 @@
 #include "command/attach/row_file.h"
 #include "command/attach/snapshot.h"
 #include "command/attach/tail.h"
-#include "command/comparing.h"
 #include "job/start/data_folder.h"
 #include "pipeline/data/json/json_exact.h"
 #include "pipeline/script/values.h"
+#include "runtime/run/log_writer.h"
 
 #define FILES       "tidemill.past_files"
 #define STEP_PREFIX "step-" /* as compile/steps.lua names its outputs */
@@ -57,7 +57,7 @@ static int take_frame(struct taking *t, const struct fork_frame *frame, struct e
     if (frame->kind == FORK_SCRIPT) {
         find_step(t, frame->script);
     } else if (frame->kind == FORK_NOTE) {
-        comparing_clear();
+        log_clear_status();
         log_warn("%.*s", (int)frame->bytes.size, frame->bytes.data);
     } else if (frame->kind == FORK_END || frame->kind == FORK_PROGRESS) {
         show_progress(&t->span, frame->batch.index);
@@ -78,7 +78,7 @@ static int run_fork(struct taking *t, const struct fork_options *options, struct
         }
         rc = interrupt_check(e) != 0 ? MILL_ESTOPPED : rc;
     }
-    comparing_clear();
+    log_clear_status();
     fork_close(t->fork);
     return rc;
 }

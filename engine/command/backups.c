@@ -17,6 +17,7 @@
 #include "runtime/backup/make.h"
 #include "runtime/backup/restore.h"
 #include "runtime/backup/series.h"
+#include "runtime/run/log_writer.h"
 
 #define LINE_BYTES  200
 #define BUCKET_TYPE "tidemill.bucket"
@@ -105,7 +106,7 @@ static struct progress begin(lua_State *L)
 /* A signal that came too late to stop the work does not hide its result. */
 static void end(lua_State *L, int rc, const struct error *e)
 {
-    comparing_clear();
+    log_clear_status();
     if (rc != 0) {
         comparing_end();
     }

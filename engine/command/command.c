@@ -60,7 +60,7 @@ static void end(struct launch *l)
     if (l->run != NULL) {
         if (l->run->runner.now != NULL) { /* it was opened */
             runner_close(&l->run->runner);
-            status_close(&l->run->status); /* ticks go on until the workers have stopped */
+            log_clear_status(); /* ticks go on until the workers have stopped */
         }
         if (l->run->is_typed && !typed_call_notes_interrupts()) { /* libuv has reset the signal */
             typed_call_note_interrupts();
@@ -272,7 +272,7 @@ static int launch_run(lua_State *L)
     int rc = create_web(L, run, &options.job, &e);
     const char *started = values_text(L, 2, "started").data;
     rc = rc == 0 ? run_watched(run, &options, started, values_flag(L, 2, "watch"), &e) : rc;
-    status_close(&run->status);
+    log_clear_status();
     if (run->review.plan.size > 0) {
         lua_pushlstring(L, run->review.plan.data, run->review.plan.size);
         end(l);
@@ -472,7 +472,7 @@ static int launch_step(lua_State *L)
     lua_newtable(L);
     run->L = L;
     int rc = stepped_reload_step(&run->stepped, &run->runner, &e);
-    status_close(&run->status);
+    log_clear_status();
     if (rc == 0 && typed_call_take_interrupt()) {
         rc = error_set(&e, MILL_ESTOPPED, "stopped");
     } else if (rc == 0 && lua_isstring(L, STEP_READER)) {

@@ -6,16 +6,13 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "change/fork/report.h"
-#include "runtime/run/log_queue.h"
 #include "runtime/run/log_writer.h"
 #include "runtime/run/terminal.h"
 
-#define CLEAR_LINE    "\r\033[K"
 #define LINE_BYTES    200
 #define FIRST_LINE_US ((int64_t)300 * 1000) /* shorter work shows no line */
 #define NEXT_LINE_US  ((int64_t)100 * 1000)
@@ -28,7 +25,6 @@ static atomic_int received;
 static atomic_bool is_stopped;
 static struct {
     bool is_wanted;
-    bool is_shown;
     int64_t due_us;
     struct comparison_progress first; /* of the current step */
     int64_t first_us;
@@ -52,7 +48,7 @@ int comparing_check(struct error *e)
 
 void comparing_end(void)
 {
-    comparing_clear();
+    log_clear_status();
     int number = atomic_load(&received);
     if (number != 0) {
         (void)signal(number, SIG_DFL);
@@ -62,34 +58,14 @@ void comparing_end(void)
 
 /* --- progress --- */
 
-void comparing_clear(void)
-{
-    if (line.is_shown) {
-        log_queue_write((struct slice){CLEAR_LINE, sizeof CLEAR_LINE - 1}, false);
-        log_write_over(false);
-        line.is_shown = false;
-    }
-}
-
 bool comparing_is_due(void)
 {
     return line.is_wanted && clock_elapsed_us() >= line.due_us;
 }
 
-/* A line that takes two rows cannot be written over. The terminal itself may add "^C". */
 void comparing_show(struct slice text)
 {
-    struct winsize window = {0};
-    size_t margin = sizeof "^C";
-    if (ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col > margin &&
-        text.size > window.ws_col - margin) {
-        text.size = window.ws_col - margin;
-    }
-    OWNED_BUFFER whole = {.max = SIZE_MAX / 2};
-    (void)!buffer_printf(&whole, CLEAR_LINE "%.*s", (int)text.size, text.data);
-    log_write_over(true);
-    log_queue_write(buffer_slice(&whole), false);
-    line.is_shown = true;
+    log_show_status(text);
     line.due_us = clock_elapsed_us() + NEXT_LINE_US;
 }
 
@@ -183,7 +159,7 @@ static int write_out(void *context, int colour, struct slice text, struct error 
 int comparing_print(struct comparison *c, bool is_json, bool has_all, struct error *e)
 {
     bool has_colours = getenv("NO_COLOR") == NULL;
-    comparing_clear();
+    log_clear_status();
     int rc =
         report_write(c, &(struct report_options){is_json, has_all, write_out, &has_colours}, e);
     return rc == 0 ? check_written(fflush(stdout) == 0, e) : rc;

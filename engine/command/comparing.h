@@ -24,8 +24,6 @@ bool comparing_is_due(void);
 void comparing_show(struct slice text);
 /** Append a duration as a line of progress shows it: "40 s", "3 min". */
 void comparing_add_time(struct buffer *b, int64_t ms);
-/** Remove the line of progress, before something else is printed. */
-void comparing_clear(void);
 /** Print the report. @return as report_write; MILL_EPIPE, MILL_ESTOPPED */
 int comparing_print(struct comparison *c, bool is_json, bool has_all, struct error *e);
 /** End the program if a signal has come. Call it once the forks and their files are gone. */

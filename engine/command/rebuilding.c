@@ -21,6 +21,7 @@
 #include "pipeline/data/pack.h"
 #include "pipeline/script/values.h"
 #include "runtime/run/launch.h"
+#include "runtime/run/log_writer.h"
 
 static int say_result(const struct repair *r, struct error *e)
 {
@@ -65,7 +66,7 @@ static int run(struct repair *r, bool is_check, struct error *e)
     char time[REACH_TIME_BYTES];
     int rc = judge(r, e);
     rc = rc == 0 && !is_check ? repair_take_over(r, e) : rc;
-    comparing_clear();
+    log_clear_status();
     rc = rc == 0 ? say_result(r, e) : rc;
     reach_time(r->span.first.time_ms, time);
     if (rc == 0 && is_check) {
@@ -108,7 +109,7 @@ int rebuilding_from_lua(lua_State *L)
         options.watcher = comparing_begin(values_flag(L, 1, "shows_status"));
         rc = repair_open(&r, &options, &e);
         rc = rc == 0 ? run(&r, values_flag(L, 1, "check"), &e) : rc;
-        comparing_clear();
+        log_clear_status();
         repair_close(&r);
         comparing_end();
         (void)!fchdir(here);

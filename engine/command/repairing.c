@@ -17,6 +17,7 @@
 #include "pipeline/script/lua_state.h"
 #include "pipeline/script/values.h"
 #include "runtime/run/launch.h"
+#include "runtime/run/log_writer.h"
 
 #define ANSWER_BYTES 64
 #define EDITS_NAMED  5
@@ -126,7 +127,7 @@ static int run(lua_State *L, struct repair *r, struct error *e)
     }
     rc = values_flag(L, 1, "yes") ? 0 : ask_person(r, e);
     rc = rc == 0 ? repair_take_over(r, e) : rc;
-    comparing_clear();
+    log_clear_status();
     if (rc == 0) {
         say_done(r);
     }
@@ -164,7 +165,7 @@ int repairing_from_lua(lua_State *L)
         options.watcher = comparing_begin(values_flag(L, 1, "shows_status"));
         rc = repair_open(&r, &options, &e);
         rc = rc == 0 ? run(L, &r, &e) : rc;
-        comparing_clear();
+        log_clear_status();
         repair_close(&r);
         comparing_end();
     }

@@ -12,6 +12,7 @@
 #include "command/outcome.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/script/values.h"
+#include "runtime/run/log_writer.h"
 #include "runtime/run/standard_output.h"
 
 #define OPTIONS    2 /* on the stack */
@@ -63,7 +64,7 @@ static int give_frame(lua_State *L, const struct fork_frame *frame, bool *has_ev
         return call(L, 1, e);
     } else if (frame->kind == FORK_TRACE) {
         *has_events = true;
-        comparing_clear();
+        log_clear_status();
         lua_getfield(L, OPTIONS, "on_event");
         lua_pushnumber(L, (double)frame->batch.number);
         lua_pushnumber(L, (double)frame->batch.time_ms);
@@ -71,7 +72,7 @@ static int give_frame(lua_State *L, const struct fork_frame *frame, bool *has_ev
         return call(L, 3, e);
     } else if (frame->kind == FORK_END && *has_events) {
         *has_events = false;
-        comparing_clear();
+        log_clear_status();
         lua_getfield(L, OPTIONS, "on_batch_end");
         return call(L, 0, e);
     }

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "command/comparing.h"
+#include "runtime/run/log_writer.h"
 
 #define PROGRESS_US ((int64_t)300 * 1000)
 
@@ -31,7 +32,7 @@ struct sigaction interrupt_begin(void)
 
 void interrupt_end(const struct sigaction *before)
 {
-    comparing_clear();
+    log_clear_status();
     (void)sigaction(SIGINT, before, NULL);
 }
 

@@ -9,10 +9,10 @@
 #include "base/text.h"
 #include "change/fork/fork.h"
 #include "command/attach/interrupt.h"
-#include "command/comparing.h"
 #include "job/past/journal.h"
 #include "job/past/script.h"
 #include "pipeline/script/values.h"
+#include "runtime/run/log_writer.h"
 
 #define TAKE_INDEX     3          /* of the function, on Lua's stack */
 #define CHANGES_ENDING "-changes" /* compile/steps.lua */
@@ -70,7 +70,7 @@ static int take_frame(struct tail *t, const struct fork_frame *frame, struct err
             (int)((index - s->checkpoint) * 100 / (s->first.index - s->checkpoint)));
         return 0;
     }
-    comparing_clear();
+    log_clear_status();
     /* In its first batch, a new reader of changes gets all current rows. */
     bool is_shown = index >= t->shown_from && !(t->has_changes && index == s->first.index);
     if (frame->kind == FORK_SCRIPT) {

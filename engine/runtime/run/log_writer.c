@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -17,7 +18,7 @@
 
 #define CLEAR_LINE "\r\033[K"
 
-static atomic_bool writes_over;
+static atomic_bool has_status; /* a status line may be on the terminal */
 static bool has_priorities;
 
 /* The settings of log_write_as, for the line that reports lost lines. */
@@ -66,14 +67,31 @@ static void clear_line(void)
     log_queue_write((struct slice){CLEAR_LINE, sizeof CLEAR_LINE - 1}, false);
 }
 
-void log_write_over(bool is_on)
+/* A line that takes two rows cannot be written over. The terminal itself may add "^C". */
+void log_show_status(struct slice text)
 {
-    atomic_store(&writes_over, is_on);
+    struct winsize window = {0};
+    size_t margin = sizeof "^C";
+    if (ioctl(STDERR_FILENO, TIOCGWINSZ, &window) == 0 && window.ws_col >= margin &&
+        text.size > window.ws_col - margin) {
+        text.size = window.ws_col - margin;
+    }
+    OWNED char *line = text_format(CLEAR_LINE "%.*s", (int)text.size, text.data);
+    atomic_store(&has_status, true);
+    log_queue_write(slice_of(line), false);
+}
+
+void log_clear_status(void)
+{
+    if (atomic_load(&has_status)) {
+        clear_line();
+        atomic_store(&has_status, false);
+    }
 }
 
 void log_make_way(void)
 {
-    if (atomic_load(&writes_over) && isatty(STDOUT_FILENO) == 1) {
+    if (atomic_load(&has_status) && isatty(STDOUT_FILENO) == 1) {
         clear_line();
     }
 }
@@ -85,7 +103,7 @@ void log_write_text(void *context, enum log_level level, const char *line)
     const char *script = context;
     struct buffer b;
     buffer_init(&b, LINE_BYTES_MAX);
-    if (atomic_load(&writes_over)) {
+    if (atomic_load(&has_status)) {
         clear_line();
     }
     (void)!buffer_printf(&b, "%s: %s", script == NULL ? "tidemill" : script, prefixes[level]);

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "base/buffer.h"
+#include "base/bytes.h"
 #include "base/log.h"
 
 /**
@@ -38,8 +39,10 @@ void log_write_text(void *context, enum log_level level, const char *line);
 /** Outside this file, only tests call it. */
 void log_write_json(void *context, enum log_level level, const char *line);
 
-/** Set whether a status line may be on the terminal. If so, log lines are written over it. */
-void log_write_over(bool is_on);
+/** Replace the status line of the terminal. Log lines are written over it. @param text  ASCII */
+void log_show_status(struct slice text);
+/** Erase the status line, if there is one. */
+void log_clear_status(void);
 /** Rows are about to go to standard output: if that is the terminal, take the status line away. */
 void log_make_way(void);
 

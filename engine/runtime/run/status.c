@@ -4,7 +4,6 @@
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -14,7 +13,6 @@
 #include "runtime/run/log_queue.h"
 #include "runtime/run/log_writer.h"
 
-#define CLEAR_LINE "\r\033[K"
 #define LINE_BYTES 320
 
 /* The least times over which bytes per second, and records per second, are measured. */
@@ -29,20 +27,6 @@ void status_open(struct status *s, bool is_wanted)
         .reported_us = now_us,
         .measured_us = now_us,
     };
-}
-
-static void write_line(const char *text, size_t size)
-{
-    log_queue_write((struct slice){text, size}, false);
-}
-
-void status_close(struct status *s)
-{
-    if (s->is_shown) {
-        write_line(CLEAR_LINE, sizeof CLEAR_LINE - 1);
-        log_write_over(false);
-        s->is_shown = false;
-    }
 }
 
 void status_add(struct status *s, const struct runner *r, const struct epoch_report *report)
@@ -115,18 +99,6 @@ const char *status_held_by(const struct runner *r)
     return receivers_are_blocked(&r->receivers) ? "a receiver log is full" : NULL;
 }
 
-/* A line that takes two rows cannot be written over. The terminal itself may add "^C".
- * @return bytes that fit into one row */
-static size_t fit(size_t size)
-{
-    struct winsize window = {0};
-    if (ioctl(STDERR_FILENO, TIOCGWINSZ, &window) != 0 || window.ws_col <= strlen("^C")) {
-        return size;
-    }
-    size_t room = strlen(CLEAR_LINE) + window.ws_col - strlen("^C") - 1;
-    return size < room ? size : room;
-}
-
 /* Appends the rate in a unit that leaves at most three digits before the point. */
 static void add_bytes(struct buffer *line, double per_second)
 {
@@ -155,7 +127,7 @@ void status_show(struct status *s, const struct runner *r)
     measure(s, r);
     const struct epoch_report *last = &s->last;
     OWNED_BUFFER line = {.max = LINE_BYTES};
-    (void)!buffer_printf(&line, CLEAR_LINE "batch %" PRIu64, r->now->driver.epoch.number);
+    (void)!buffer_printf(&line, "batch %" PRIu64, r->now->driver.epoch.number);
     int share = read_so_far(s, r);
     if (share >= 0) {
         (void)!buffer_printf(&line, "  %d %%", share);
@@ -173,20 +145,16 @@ void status_show(struct status *s, const struct runner *r)
         &line, "  errors %" PRIu64 "  keys %" PRIu64 "  scheduling %.0f ms  processing %.0f ms",
         last->sum.errors, last->sum.keys, (double)last->scheduling_us / 1e3,
         (double)last->processing_us / 1e3);
-    log_write_over(true);
-    write_line(line.data, fit(line.size));
-    s->is_shown = true;
+    log_show_status(buffer_slice(&line));
 }
 
 void status_show_progress(struct status *s, const struct runner *r)
 {
     int share = read_so_far(s, r);
     OWNED char *line = share < 0 || share == 100
-                           ? memory_text(CLEAR_LINE "computing  (Ctrl-C stops)")
-                           : text_format(CLEAR_LINE "reading: %d %%  (Ctrl-C stops)", share);
-    log_write_over(true);
-    write_line(line, fit(strlen(line)));
-    s->is_shown = true;
+                           ? memory_text("computing  (Ctrl-C stops)")
+                           : text_format("reading: %d %%  (Ctrl-C stops)", share);
+    log_show_status(slice_of(line));
 }
 
 /* Returns the first output's target, and counts the outputs. Skips the engine's own outputs, and

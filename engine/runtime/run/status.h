@@ -12,8 +12,7 @@
 #include "runtime/run/runner.h"
 
 struct status {
-    bool is_live;  /**< standard error is a terminal, and wanted */
-    bool is_shown; /**< the status line is on the screen */
+    bool is_live; /**< standard error is a terminal, and wanted */
     bool has_greeted;
     struct epoch_report last;
     int64_t reported_us;       /**< when `last` came */
@@ -27,8 +26,6 @@ struct status {
 
 /** @param is_wanted  false: nothing is shown even on a terminal */
 void status_open(struct status *s, bool is_wanted);
-/** Erase the status line. */
-void status_close(struct status *s);
 /** Add the report of a committed epoch. */
 void status_add(struct status *s, const struct runner *r, const struct epoch_report *report);
 /**

@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "run_world.h"
+#include "runtime/run/log_writer.h"
 #include "runtime/run/status.h"
 
 static const struct epoch_report report = {.epoch = 7,
@@ -44,8 +45,8 @@ static void show_twice(void)
     status_add(&s, &r, &report);
     status_show(&s, &r);
     status_show(&s, &r);
-    status_close(&s);
-    status_close(&s);
+    log_clear_status();
+    log_clear_status();
 }
 
 static void one_line_is_written_over_and_taken_away(void **state)
@@ -96,10 +97,10 @@ static void show_nothing(void)
     status_open(&s, true);
     status_add(&s, &r, &report);
     status_show(&s, &r);
-    status_close(&s);
+    log_clear_status();
     status_open(&s, false);
     status_show(&s, &r);
-    status_close(&s);
+    log_clear_status();
 }
 
 static void without_a_terminal_nothing_is_shown(void **state)
