@@ -9,33 +9,21 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "change/fork/wire.h"
+#include "change/reload/own_command.h"
 #include "job/past/checkpoint.h"
-#include "pipeline/receive/process.h"
 
 #define PIPE_BYTES (1 << 20) /* large, so that two forks seldom wait for each other */
 
 struct fork {
     char *folder;
     char *copy; /* of fork_copy_state */
-    uv_loop_t loop;
-    bool has_loop;
-    uv_process_t *process; /* NULL: it has ended */
-    int signal;            /* that ended it */
+    struct own_command child;
     int orders;
     struct wire_reader frames;
     struct arena arena; /* of the script */
     struct fork_script script;
     bool has_script;
 };
-
-static void on_ended(uv_process_t *process, int64_t code, int signal)
-{
-    struct fork *f = process->data;
-    (void)code;
-    f->signal = signal;
-    f->process = NULL;
-    process_close(process);
-}
 
 static int spawn(struct fork *f, struct error *e)
 {
@@ -50,19 +38,14 @@ static int spawn(struct fork *f, struct error *e)
         char name[] = "tidemill";
         char option[] = WIRE_OPTION;
         struct process_options options = {
-            .file = PROCESS_SELF,
             .arguments = (char *[]){name, option, NULL},
             .output = frames[1],
             .errors = STDERR_FILENO,
             .extra = orders[0],
-            .ended = on_ended,
-            .context = f,
         };
         f->frames.fd = frames[0];
         (void)fcntl(frames[0], F_SETPIPE_SZ, PIPE_BYTES);
-        rc = -uv_loop_init(&f->loop);
-        f->has_loop = rc == 0;
-        rc = rc == 0 ? process_start(&f->loop, &options, &f->process) : rc;
+        rc = own_command_start(&f->child, options);
         close(frames[1]);
     }
     close(orders[0]);
@@ -127,25 +110,19 @@ int fork_run_to(struct fork *f, uint64_t index, struct error *e)
     return order(f, head, (struct slice){NULL, 0}, e);
 }
 
-static void wait_for_end(struct fork *f)
-{
-    if (f->has_loop) {
-        uv_run(&f->loop, UV_RUN_DEFAULT);
-    }
-}
-
 static int read_message(struct fork *f, struct wire_head *head, struct slice *bytes,
                         struct error *e)
 {
     int rc = wire_read(&f->frames, head, bytes, e);
     if (rc == MILL_EPIPE) {
-        wait_for_end(f);
-        return f->signal == 0
+        own_command_wait(&f->child);
+        return f->child.signal == 0
                    ? error_set(e, MILL_EIO,
                                "the process that runs past batches again (a fork) ended before it "
                                "was done")
-                   : error_set(e, MILL_EIO, "a fork was ended by signal %d%s", f->signal,
-                               f->signal == SIGKILL ? "; the machine may be out of memory" : "");
+                   : error_set(e, MILL_EIO, "a fork was ended by signal %d%s", f->child.signal,
+                               f->child.signal == SIGKILL ? "; the machine may be out of memory"
+                                                          : "");
     }
     return rc == 0 && head->kind == WIRE_ERROR
                ? error_set(e, -(int)head->count, "%.*s", (int)bytes->size, bytes->data)
@@ -229,14 +206,10 @@ void fork_close(struct fork *f)
     if (f == NULL) {
         return;
     }
-    if (f->process != NULL) {
-        (void)uv_process_kill(f->process, SIGKILL);
+    if (f->child.process != NULL) {
+        (void)uv_process_kill(f->child.process, SIGKILL);
     }
-    wait_for_end(f);
-    if (f->has_loop) {
-        int rc = uv_loop_close(&f->loop);
-        check(rc == 0);
-    }
+    own_command_wait(&f->child);
     if (f->orders >= 0) {
         close(f->orders);
     }

@@ -7,58 +7,52 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "pipeline/receive/process.h"
 
 #define READ_BYTES ((size_t)4096)
 
-/* The job's loop belongs to another thread, so the child has its own loop. */
-struct child {
-    uv_loop_t loop;
-    uv_process_t *process;
-    int code; /* the exit code, or 128 plus the signal */
-};
-
 static void on_ended(uv_process_t *process, int64_t code, int signal)
 {
-    struct child *t = process->data;
-    t->code = signal == 0 ? (int)code : 128 + signal;
+    struct own_command *c = process->data;
+    c->signal = signal;
+    c->code = signal == 0 ? (int)code : 128 + signal;
+    c->process = NULL;
     process_close(process);
 }
 
-/* Wait for the process, if it has started, and close the loop. */
-static void finish(struct child *t)
+void own_command_wait(struct own_command *c)
 {
-    uv_run(&t->loop, UV_RUN_DEFAULT);
-    int rc = uv_loop_close(&t->loop);
-    check(rc == 0);
+    if (c->has_loop) {
+        uv_run(&c->loop, UV_RUN_DEFAULT);
+        int rc = uv_loop_close(&c->loop);
+        check(rc == 0);
+        c->has_loop = false;
+    }
 }
 
-/* @return 0, and finish must follow; or an errno */
-static int start(struct child *t, struct process_options options)
+int own_command_start(struct own_command *c, struct process_options options)
 {
-    int rc = -uv_loop_init(&t->loop);
+    int rc = -uv_loop_init(&c->loop);
     if (rc != 0) {
         return rc;
     }
+    c->has_loop = true;
     options.file = PROCESS_SELF;
     options.ended = on_ended;
-    options.context = t;
-    rc = process_start(&t->loop, &options, &t->process);
+    options.context = c;
+    rc = process_start(&c->loop, &options, &c->process);
     if (rc != 0) {
-        finish(t);
+        own_command_wait(c);
     }
     return rc;
 }
 
 int own_command_run_in_terminal(char **arguments, int *code)
 {
-    struct child child = {0};
-    int rc = start(&child, (struct process_options){.arguments = arguments,
-                                                    .output = STDOUT_FILENO,
-                                                    .errors = STDERR_FILENO});
-    if (rc == 0) {
-        finish(&child);
-    }
+    struct own_command child = {0};
+    int rc = own_command_start(&child, (struct process_options){.arguments = arguments,
+                                                                .output = STDOUT_FILENO,
+                                                                .errors = STDERR_FILENO});
+    own_command_wait(&child);
     *code = child.code;
     return rc;
 }
@@ -79,7 +73,7 @@ int own_command_run(struct trials *all, const struct texts *words, int extra, st
                     struct error *e)
 {
     int ends[2];
-    struct child child = {0};
+    struct own_command child = {0};
     if (pipe2(ends, O_CLOEXEC) != 0) {
         return error_set_system(e, errno, "cannot make a pipe for `tidemill %s`", words->items[0]);
     }
@@ -87,7 +81,7 @@ int own_command_run(struct trials *all, const struct texts *words, int extra, st
     OWNED char **arguments = memory_zero(words->count + 2, sizeof *arguments);
     arguments[0] = name;
     memcpy(arguments + 1, words->items, words->count * sizeof *arguments);
-    int rc = start(
+    int rc = own_command_start(
         &child, (struct process_options){
                     .arguments = arguments, .output = ends[1], .errors = ends[1], .extra = extra});
     close(ends[1]);
@@ -100,6 +94,6 @@ int own_command_run(struct trials *all, const struct texts *words, int extra, st
     read_all(ends[0], output);
     close(ends[0]);
     bool has_ended = trials_remove(all, &entry); /* before the pid can be reused */
-    finish(&child);
+    own_command_wait(&child);
     return has_ended ? child.code : error_set(e, MILL_ESTOPPED, "the job is ending");
 }

@@ -7,11 +7,27 @@
 #pragma once
 
 #include "base/text.h"
+#include "pipeline/receive/process.h"
 #include "runtime/run/trials.h"
 
 #define OWN_COMMAND_OUTPUT_MAX ((size_t)64 << 10) /* further output is dropped */
 
+/** A child with its own loop, since the job's loop belongs to another thread. All zero: none. */
+struct own_command {
+    uv_loop_t loop;
+    bool has_loop;
+    uv_process_t *process; /**< NULL: it has ended */
+    int signal;            /**< that ended it; or 0 */
+    int code;              /**< the exit code, or 128 plus the signal */
+};
+
+/** @param options  its file, callback and context are set here  @return 0, or an errno */
+int own_command_start(struct own_command *c, struct process_options options);
+/** Wait for the end of the child, if it runs. */
+void own_command_wait(struct own_command *c);
+
 /**
+ * Run a command for a job.
  * @param words   the command line after the program's name
  * @param extra   a descriptor that the child gets as PROCESS_EXTRA_FD; or 0
  * @param output  gets what the child writes to its standard output and standard error
