@@ -79,10 +79,9 @@ void comparison_close(struct comparison *c)
     memory_free(c);
 }
 
-struct fork *comparison_fork(const struct comparison *c, enum difference_side side)
+struct fork *comparison_new_fork(const struct comparison *c)
 {
-    check(side == DIFFERENCE_BEFORE || side == DIFFERENCE_AFTER);
-    return c->sides[side].fork;
+    return c->sides[DIFFERENCE_AFTER].fork;
 }
 
 /* --- reading two forks in step --- */
@@ -236,14 +235,8 @@ static int tell_keys(void *context, uint64_t keys, struct error *e)
 
 static int open_state(struct comparison *c, enum difference_side side, struct error *e)
 {
-    const char *folder = NULL;
     int rc = tell_keys(c, 0, e);
-    rc = rc == 0 ? fork_copy_state(c->sides[side].fork, &folder, e) : rc;
-    if (rc != 0) {
-        return rc;
-    }
-    OWNED char *path = text_path(folder, "store");
-    return store_open_rocksdb(path, false, &c->states.stores[side], e);
+    return rc == 0 ? fork_open_state(c->sides[side].fork, &c->states.stores[side], e) : rc;
 }
 
 int comparison_compare_states(struct comparison *c, struct error *e)

@@ -103,8 +103,5 @@ int comparison_each_key(struct comparison *c, uint32_t state, difference_fn fn, 
  */
 int comparison_unsend(struct comparison *c, uint32_t output, struct slice rows, struct error *e);
 
-/**
- * Return a fork, for fork_finish. The comparison still owns it.
- * @param side  DIFFERENCE_BEFORE or DIFFERENCE_AFTER
- */
-struct fork *comparison_fork(const struct comparison *c, enum difference_side side);
+/** Return the fork of the new script, for fork_finish. The comparison still owns it. */
+struct fork *comparison_new_fork(const struct comparison *c);

@@ -59,14 +59,8 @@ static int find_newest(struct store *store, int64_t *newest_ms, struct error *e)
 
 static int read_newest(struct look *l, int64_t *newest_ms, struct error *e)
 {
-    const char *folder = NULL;
-    int rc = fork_copy_state(l->fork, &folder, e);
-    if (rc != 0) {
-        return rc;
-    }
-    OWNED char *path = text_path(folder, "store");
     struct store *store = NULL;
-    rc = store_open_rocksdb(path, false, &store, e);
+    int rc = fork_open_state(l->fork, &store, e);
     if (rc == 0) {
         rc = find_newest(store, newest_ms, e);
         store_close(store);

@@ -16,7 +16,6 @@
 
 struct fork {
     char *folder;
-    char *copy; /* of fork_copy_state */
     struct own_command child;
     int orders;
     struct wire_reader frames;
@@ -172,8 +171,10 @@ bool fork_is_ready(struct fork *f, int wait_ms)
     return wire_is_ready(&f->frames, wait_ms);
 }
 
-static int ask(struct fork *f, struct wire_head head, struct slice bytes, struct error *e)
+static int ask(struct fork *f, uint32_t kind, struct error *e)
 {
+    struct wire_head head = {.kind = kind};
+    struct slice bytes = {NULL, 0};
     int rc = order(f, head, bytes, e);
     while (rc == 0 && head.kind != WIRE_DONE) {
         rc = read_message(f, &head, &bytes, e);
@@ -181,24 +182,22 @@ static int ask(struct fork *f, struct wire_head head, struct slice bytes, struct
     return rc;
 }
 
-int fork_copy_state(struct fork *f, const char **folder, struct error *e)
+int fork_open_state(struct fork *f, struct store **store, struct error *e)
 {
-    f->copy = f->copy != NULL ? f->copy : text_format("%s-state", f->folder);
-    *folder = f->copy;
-    return ask(f, (struct wire_head){.kind = WIRE_COPY},
-               (struct slice){f->copy, strlen(f->copy) + 1}, e);
+    OWNED char *path = text_format("%s" WIRE_COPY_ENDING, f->folder);
+    int rc = ask(f, WIRE_COPY, e);
+    return rc == 0 ? store_open_rocksdb(path, false, store, e) : rc;
 }
 
 int fork_settle(struct fork *f, struct error *e)
 {
-    return ask(f, (struct wire_head){.kind = WIRE_SETTLE}, (struct slice){NULL, 0}, e);
+    return ask(f, WIRE_SETTLE, e);
 }
 
-int fork_finish(struct fork *f, bool is_durable, const char **folder, struct error *e)
+int fork_finish(struct fork *f, const char **folder, struct error *e)
 {
-    struct wire_head head = {.kind = WIRE_FINISH, .count = is_durable ? 1 : 0};
     *folder = f->folder;
-    return ask(f, head, (struct slice){NULL, 0}, e);
+    return ask(f, WIRE_FINISH, e);
 }
 
 void fork_close(struct fork *f)
@@ -220,6 +219,5 @@ void fork_close(struct fork *f)
     arena_deinit(&f->arena);
     buffer_deinit(&f->frames.in);
     memory_free(f->folder);
-    memory_free(f->copy);
     memory_free(f);
 }

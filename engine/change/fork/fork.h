@@ -27,6 +27,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "change/fork/frame.h"
+#include "pipeline/state/store.h"
 
 /** fork_start copies all fields. */
 struct fork_options {
@@ -68,20 +69,19 @@ int fork_next(struct fork *f, struct fork_frame *frame, struct error *e);
 bool fork_is_ready(struct fork *f, int wait_ms);
 
 /**
- * After FORK_REACHED: copy the fork's store; the fork can still go on.
- * @param folder  out: a data directory that nobody uses, until the next call or fork_close
+ * After FORK_REACHED: copy the fork's store, and open the copy. The fork can still go on.
+ * @param store  out; the caller closes it before the next call, and before span_close
  */
-int fork_copy_state(struct fork *f, const char **folder, struct error *e);
+int fork_open_state(struct fork *f, struct store **store, struct error *e);
 /**
  * After FORK_REACHED: make the fork's store quick to open (store_folder_settle). The fork can go
  * on.
  */
 int fork_settle(struct fork *f, struct error *e);
 /**
- * After FORK_REACHED: let the fork close its store, and wait for its end.
- * @param is_durable  sync the store first, for a takeover
+ * After FORK_REACHED: let the fork sync and close its store for a takeover, and wait for its end.
  * @param folder  out: its data directory, which stays until span_close
  */
-int fork_finish(struct fork *f, bool is_durable, const char **folder, struct error *e);
+int fork_finish(struct fork *f, const char **folder, struct error *e);
 /** End the fork, if it still runs. `f` may be NULL. */
 void fork_close(struct fork *f);

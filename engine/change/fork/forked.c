@@ -47,41 +47,34 @@ static int run_to(struct forked *f, uint64_t index, struct error *e)
             rc = forked_flush(&f->out, e);
         }
     }
-    return rc == 0 ? forked_send_mark(f, FORK_REACHED, 0, e) : rc;
+    return rc == 0 ? forked_send_mark(f, FORK_REACHED, e) : rc;
 }
 
-static int copy_state(struct forked *f, const char *folder, struct error *e)
+static int copy_state(struct forked *f, struct error *e)
 {
-    OWNED char *store = text_path(folder, "store");
-    int rc = tree_remove(folder, e);
-    rc = rc == 0 ? disk_make_folder(&disk_real, folder, e) : rc;
-    rc = rc == 0 ? store_copy(f->data.store, store, e) : rc;
-    return rc == 0 ? forked_send_mark(f, WIRE_DONE, 0, e) : rc;
+    OWNED char *copy = text_format("%s" WIRE_COPY_ENDING, f->start.own);
+    int rc = tree_remove(copy, e);
+    return rc == 0 ? store_copy(f->data.store, copy, e) : rc;
 }
 
-static int settle(struct forked *f, struct error *e)
-{
-    int rc = store_folder_settle(f->data.store, e);
-    return rc == 0 ? forked_send_mark(f, WIRE_DONE, 0, e) : rc;
-}
-
-static void close_data(struct forked *f)
-{
-    if (f->data.path != NULL) {
-        past_close(f->data.past);
-        data_folder_close(&f->data);
-    }
-}
-
-static int finish(struct forked *f, bool is_durable, struct error *e)
+static int finish(struct forked *f, struct error *e)
 {
     OWNED_BATCH *nothing = store_batch_create();
     /* No such key exists, but an empty batch is not synced. */
     store_batch_remove(nothing, STORE_META, (struct slice){"fork", 4});
-    int rc = is_durable ? store_write(f->data.store, nothing, true, e) : 0;
-    close_data(f);
-    rc = rc == 0 && is_durable ? tree_sync(f->start.own, e) : rc;
-    return rc == 0 ? forked_send_mark(f, WIRE_DONE, 0, e) : rc;
+    int rc = store_write(f->data.store, nothing, true, e);
+    past_close(f->data.past);
+    data_folder_close(&f->data);
+    return rc == 0 ? tree_sync(f->start.own, e) : rc;
+}
+
+/* Carry out an order that the parent waits for. */
+static int answer(struct forked *f, uint32_t kind, struct error *e)
+{
+    int rc = kind == WIRE_COPY     ? copy_state(f, e)
+             : kind == WIRE_SETTLE ? store_folder_settle(f->data.store, e)
+                                   : finish(f, e);
+    return rc == 0 ? forked_send_mark(f, WIRE_DONE, e) : rc;
 }
 
 static int open_fork(struct forked *f, struct slice bytes, struct error *e)
@@ -123,9 +116,7 @@ static int serve(struct forked *f, struct error *e)
            (rc = wire_read(&f->orders, &head, &bytes, e)) == 0) {
         rc = head.kind == WIRE_START    ? open_fork(f, bytes, e)
              : head.kind == WIRE_RUN_TO ? run_to(f, head.batch.index, e)
-             : head.kind == WIRE_COPY   ? copy_state(f, bytes.data, e)
-             : head.kind == WIRE_SETTLE ? settle(f, e)
-                                        : finish(f, head.count == 1, e);
+                                        : answer(f, head.kind, e);
         rc = rc == 0 ? forked_flush(&f->out, e) : rc;
     }
     return rc;

@@ -217,10 +217,9 @@ static void note_fault(struct forked *f, const struct past_batch *b)
     error_clear(&d->fault);
 }
 
-int forked_send_mark(struct forked *f, uint32_t kind, uint64_t count, struct error *e)
+int forked_send_mark(struct forked *f, uint32_t kind, struct error *e)
 {
-    struct wire_head head = {.kind = kind, .count = count};
-    return forked_send(&f->out, head, (struct slice){NULL, 0}, e);
+    return forked_send(&f->out, (struct wire_head){.kind = kind}, (struct slice){NULL, 0}, e);
 }
 
 /* Checkpoints name the store that they belong to. A fork that began empty has made its own id. */
@@ -241,7 +240,7 @@ static int begin_frames(struct forked *f, struct error *e)
         rc = rc == 0 ? take_store_id(f, e) : rc;
         (void)past_open(&f->data, f->start.first - 1);
     }
-    return rc == 0 ? forked_send_mark(f, FORK_BATCH, 0, e) : rc;
+    return rc == 0 ? forked_send_mark(f, FORK_BATCH, e) : rc;
 }
 
 static int prepare_rebuilt(struct forked *f, const struct recorded *next, struct error *e)
@@ -301,9 +300,9 @@ static int repeat_edit(struct forked *f, const struct past_batch *b, struct erro
                                          b->number, result.unfit));
     }
     state_edit_result_deinit(&result);
-    rc = rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_BATCH, 0, e) : rc;
+    rc = rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_BATCH, e) : rc;
     rc = rc == 0 && f->is_script_sent ? forked_story_end(&f->story, &f->out, &f->now->job, e) : rc;
-    return rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_END, 0, e) : rc;
+    return rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_END, e) : rc;
 }
 
 static bool is_edit(const struct past_batch *b)
@@ -356,8 +355,8 @@ static int pass_note(struct forked *f, const struct past_batch *b, struct error 
         past_add_committed(f->data.past, &copy);
         past_batch_deinit(&copy);
     }
-    int rc = f->is_script_sent ? forked_send_mark(f, FORK_BATCH, 0, e) : 0;
-    return rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_END, 0, e) : rc;
+    int rc = f->is_script_sent ? forked_send_mark(f, FORK_BATCH, e) : 0;
+    return rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_END, e) : rc;
 }
 
 /* Go on from the checkpoint that follows a rebuild, and give the outputs what it gave them. */
@@ -386,7 +385,7 @@ static int repeat_rebuild(struct forked *f, const struct past_batch *b, struct e
     rc = rc == 0
              ? forked_send_corrections(&f->out, &f->now->driver.commit, &note, f->first_number, e)
              : rc;
-    return rc == 0 ? forked_send_mark(f, FORK_END, 0, e) : rc;
+    return rc == 0 ? forked_send_mark(f, FORK_END, e) : rc;
 }
 
 /* A repair after the fork began has replaced the past that the fork is reading. */

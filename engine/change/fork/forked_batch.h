@@ -18,4 +18,4 @@ int forked_load_new_script(struct forked *f, struct error *e);
 int forked_run_batch(struct forked *f, const struct past_batch *b, struct error *e);
 
 /** Send a frame without bytes. @return as forked_send */
-int forked_send_mark(struct forked *f, uint32_t kind, uint64_t count, struct error *e);
+int forked_send_mark(struct forked *f, uint32_t kind, struct error *e);

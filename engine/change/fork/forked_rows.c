@@ -78,14 +78,10 @@ static uint32_t find_empties(const struct job *job, struct fork_empty *empties)
         if (i->category == IDENTITY_STATE && i->is_present && i->is_new &&
             !identity_is_derived(i)) {
             const struct graph_stage *s = &g->stages[i->index];
-            bool has_windows = s->has_windows && !s->is_endless;
-            bool has_size = has_windows && s->window.kind != WINDOW_SESSION;
             empties[count++] = (struct fork_empty){
                 .identity = i->identity,
                 .label = g->operators[s->operator_id].label,
-                .is_new = identity_named(&job->changes.before, IDENTITY_STATE, i->identity) == NULL,
-                .has_windows = has_windows,
-                .size_ms = has_size ? window_longest_ms(&s->window) : 0,
+                .has_windows = s->has_windows && !s->is_endless,
             };
         }
     }

@@ -40,7 +40,17 @@ static void choose_stages(const struct rebuild_scope *scope, struct job *job, bo
     }
 }
 
-/* Add all that leads to the operators that run, and leave out the other stages. */
+static bool is_needed(const struct graph *g, const struct graph_segment *s, const bool *runs)
+{
+    bool is = s->terminal != TERMINAL_TEE && runs[graph_terminal_operator(g, s)];
+    for (uint32_t i = 0; i < g->segment_count && s->terminal == TERMINAL_TEE && !is; i++) {
+        const struct graph_segment *next = &g->segments[i];
+        is = next->input == INPUT_TEE && next->from == s->to && is_needed(g, next, runs);
+    }
+    return is;
+}
+
+/* Add all that leads to the operators that run, and leave out the other stages and segments. */
 static void follow_inputs(struct graph *g, bool *runs)
 {
     OWNED uint32_t *order = graph_order(g);
@@ -55,40 +65,26 @@ static void follow_inputs(struct graph *g, bool *runs)
         runs[g->stages[i].operator_id] |= owner != STAGE_NONE && runs[g->stages[owner].operator_id];
         g->stages[i].is_left_out = !runs[g->stages[i].operator_id];
     }
-}
-
-static bool is_needed(const struct graph *g, const struct graph_segment *s, const bool *runs)
-{
-    bool is = s->terminal != TERMINAL_TEE && runs[graph_terminal_operator(g, s)];
-    for (uint32_t i = 0; i < g->segment_count && s->terminal == TERMINAL_TEE && !is; i++) {
-        const struct graph_segment *next = &g->segments[i];
-        is = next->input == INPUT_TEE && next->from == s->to && is_needed(g, next, runs);
+    for (uint32_t i = 0; i < g->segment_count; i++) {
+        g->segments[i].is_left_out = !is_needed(g, &g->segments[i], runs);
     }
-    return is;
+    g->is_partial = true;
 }
 
 void forked_scope_apply(const struct rebuild_scope *scope, struct job *job)
 {
     struct graph *g = meanings_own_graph(job);
     OWNED bool *runs = memory_zero(g->operator_count + 1, sizeof *runs);
-    g->is_partial = true;
     choose_outputs(scope, job, runs);
     choose_stages(scope, job, runs);
     follow_inputs(g, runs);
-    for (uint32_t i = 0; i < g->segment_count; i++) {
-        g->segments[i].is_left_out = !is_needed(g, &g->segments[i], runs);
-    }
 }
 
 void forked_scope_keep_output(struct graph *g, uint32_t output)
 {
     OWNED bool *runs = memory_zero(g->operator_count + 1, sizeof *runs);
-    g->is_partial = true;
     runs[g->outputs[output].operator_id] = true;
     follow_inputs(g, runs);
-    for (uint32_t i = 0; i < g->segment_count; i++) {
-        g->segments[i].is_left_out = !is_needed(g, &g->segments[i], runs);
-    }
 }
 
 void forked_scope_give_times(const struct rebuild_scope *scope, struct times *t,

@@ -9,18 +9,10 @@
 #include "job/past/checkpoint.h"
 #include "job/past/folder.h"
 
-static int go_on(void *context, uint64_t keys, struct error *e)
-{
-    (void)context;
-    (void)keys;
-    (void)e;
-    return 0;
-}
-
 static int compare(const struct forked_script *s, struct store *recorded, struct error *e)
 {
     struct state_difference d = {.stores = {recorded, s->job.data->store}};
-    struct state_difference_options by_identity = {.is_from_start = true, .progress = go_on};
+    struct state_difference_options by_identity = {.is_from_start = true};
     int rc = state_difference_count(&d, &by_identity, e);
     for (uint32_t i = 0; i < d.count && rc == 0; i++) {
         uint64_t differing = difference_size(&d.states[i].counts);

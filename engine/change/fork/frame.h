@@ -39,9 +39,7 @@ struct fork_output {
 struct fork_empty {
     const char *identity;
     const char *label;
-    bool is_new; /**< false: the operator changed, and its state does not fit */
     bool has_windows;
-    int64_t size_ms; /**< of its windows; 0: they have no fixed size */
 };
 
 /** Lives until the next FORK_SCRIPT, or fork_close. */

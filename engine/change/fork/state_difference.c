@@ -182,8 +182,8 @@ static int count_key(void *context, const struct difference_entry *entry, struct
 {
     struct counting *c = context;
     ++*difference_count_of(c->counts, entry->kind);
-    return ++c->keys % PROGRESS_KEYS == 0 ? c->options->progress(c->options->context, c->keys, e)
-                                          : 0;
+    bool is_due = ++c->keys % PROGRESS_KEYS == 0 && c->options->progress != NULL;
+    return is_due ? c->options->progress(c->options->context, c->keys, e) : 0;
 }
 
 int state_difference_count(struct state_difference *d, const struct state_difference_options *o,

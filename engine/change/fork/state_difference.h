@@ -39,7 +39,7 @@ struct state_difference {
 struct state_difference_options {
     const struct fork_script *script; /**< the new script */
     bool is_from_start;               /**< as in struct span */
-    /** Called now and then. @return 0, or an error that ends the work */
+    /** Called now and then; may be NULL. @return 0, or an error that ends the work */
     int (*progress)(void *context, uint64_t keys, struct error *e);
     void *context;
 };

@@ -9,18 +9,11 @@
 #define READ_BYTES ((size_t)256 << 10)
 
 /* A buffer that has failed stays so, and wire_flush reports it. */
-static void add_bytes(struct buffer *b, const void *bytes, size_t size)
-{
-    if (size > 0 && buffer_append(b, bytes, size) != 0) {
-        b->failed = true;
-    }
-}
-
 void wire_add(struct buffer *out, struct wire_head head, struct slice bytes)
 {
     head.size = bytes.size;
-    add_bytes(out, &head, sizeof head);
-    add_bytes(out, bytes.data, bytes.size);
+    (void)!buffer_append(out, &head, sizeof head);
+    (void)!buffer_append(out, bytes.data, bytes.size);
 }
 
 int wire_flush(int fd, struct buffer *out, struct error *e)
@@ -81,9 +74,7 @@ bool wire_is_ready(const struct wire_reader *r, int wait_ms)
 
 static void add_slice(struct buffer *b, struct slice s)
 {
-    if (bytes_add_string(b, s.size == 0 ? "" : s.data, s.size) != 0) {
-        b->failed = true;
-    }
+    (void)!bytes_add_string(b, s.data, s.size);
 }
 
 static void add_text(struct buffer *b, const char *text)
@@ -111,7 +102,7 @@ static const char *take_text(struct reader *in, struct arena *arena)
 
 void wire_start_encode(const struct wire_start *s, struct buffer *into)
 {
-    add_bytes(into, s, sizeof *s);
+    (void)!buffer_append(into, s, sizeof *s);
     add_text(into, s->data);
     add_text(into, s->links);
     add_text(into, s->own);
@@ -142,7 +133,7 @@ static void add_output(struct buffer *b, const struct fork_output *o)
 {
     OWNED_BUFFER settings = {.max = WIRE_BYTES_MAX};
     b->failed = settings_encode(&o->graph.settings, &settings) != 0 || b->failed;
-    add_bytes(b, o, sizeof *o);
+    (void)!buffer_append(b, o, sizeof *o);
     add_text(b, o->identity);
     add_text(b, o->graph.kind);
     add_text(b, o->graph.label);
@@ -167,12 +158,12 @@ static void take_output(struct reader *in, struct arena *arena, struct fork_outp
 
 void wire_script_encode(const struct fork_script *s, struct buffer *into)
 {
-    add_bytes(into, s, sizeof *s);
+    (void)!buffer_append(into, s, sizeof *s);
     for (uint32_t i = 0; i < s->output_count; i++) {
         add_output(into, &s->outputs[i]);
     }
     for (uint32_t i = 0; i < s->empty_count; i++) {
-        add_bytes(into, &s->empties[i], sizeof *s->empties);
+        (void)!buffer_append(into, &s->empties[i], sizeof *s->empties);
         add_text(into, s->empties[i].identity);
         add_text(into, s->empties[i].label);
     }

@@ -15,13 +15,16 @@
 
 #define WIRE_BYTES_MAX ((size_t)1 << 30)
 
+/** The copy of a fork's store has the path of the fork's folder, and this ending. */
+#define WIRE_COPY_ENDING "-state"
+
 /** The kinds of messages besides enum fork_frame_kind. */
 enum wire_kind {
     WIRE_START = 100, /**< to the fork: struct wire_start */
     WIRE_RUN_TO,      /**< to the fork: batch.index */
-    WIRE_COPY,        /**< to the fork: the bytes are a folder */
+    WIRE_COPY,        /**< to the fork: copy the store; see WIRE_COPY_ENDING */
     WIRE_SETTLE,      /**< to the fork */
-    WIRE_FINISH,      /**< to the fork: `count` is 1 if its store must be synced */
+    WIRE_FINISH,      /**< to the fork */
     WIRE_DONE,        /**< the answer to WIRE_COPY, WIRE_SETTLE and WIRE_FINISH */
     WIRE_ERROR        /**< the fork's last message: `count` is the code, without its sign */
 };

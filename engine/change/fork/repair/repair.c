@@ -267,7 +267,7 @@ static int gather(struct repair *r, struct error *e)
 {
     static const char *const folders[] = {"store", "past"};
     const char *fork = NULL;
-    int rc = fork_finish(comparison_fork(r->comparison, DIFFERENCE_AFTER), true, &fork, e);
+    int rc = fork_finish(comparison_new_fork(r->comparison), &fork, e);
     for (size_t i = 0; i < sizeof folders / sizeof *folders && rc == 0; i++) {
         OWNED char *from = text_path(fork, folders[i]);
         bool is_built = i == 0 && r->options.rebuild != NULL;
@@ -293,7 +293,7 @@ int repair_take_over(struct repair *r, struct error *e)
     rc = rc == 0 ? open_job(r, e) : rc;
     if (rc == 0 && r->job.is_running) {
         rc = draft(r, e);
-        rc = rc == 0 ? fork_settle(comparison_fork(r->comparison, DIFFERENCE_AFTER), e) : rc;
+        rc = rc == 0 ? fork_settle(comparison_new_fork(r->comparison), e) : rc;
         rc = rc == 0 ? catch_up(r, e) : rc;
     }
     rc = rc == 0 ? hold(r, &plan, e) : rc;
