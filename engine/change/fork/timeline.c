@@ -6,11 +6,11 @@
 #include "job/past/journal.h"
 #include "job/past/script.h"
 #include "pipeline/data/pack.h"
+#include "runtime/control/counted.h"
 
 struct timeline {
     const struct span *span;
-    struct buffer entries;
-    uint32_t count;
+    struct buffer *entries;
 
     /* The script that runs. Its entry is written when its end is known, before its events. */
     uint64_t name;
@@ -40,7 +40,7 @@ static void pack_values(struct buffer *b, const char *name, const struct named_t
 static void end_script(struct timeline *t, uint64_t to)
 {
     const struct source_text *text = &t->script.text;
-    struct buffer *b = &t->entries;
+    struct buffer *b = t->entries;
     OWNED char *hash = text_format("%016" PRIx64, source_text_hash(text));
     begin_entry(b, "script", t->from, to > 0 ? 5 : 4);
     pack_text(b, "path", text->canonical);
@@ -50,9 +50,8 @@ static void end_script(struct timeline *t, uint64_t to)
     if (to > 0) {
         pack_number(b, "to", (double)to);
     }
-    b->failed = buffer_append(b, t->events.data, t->events.size) != 0 || t->events.failed;
+    b->failed |= buffer_append(b, t->events.data, t->events.size) != 0 || t->events.failed;
     buffer_clear(&t->events);
-    t->count++;
 }
 
 static int follow_script(struct timeline *t, const struct past_batch *b, struct error *e)
@@ -81,9 +80,7 @@ static void add_event(struct timeline *t, const struct past_batch *b, const char
                       struct slice text)
 {
     begin_entry(&t->events, kind, (struct span_batch){b->index, b->number, b->time_ms}, 1);
-    pack_name(&t->events, "text");
-    pack_string(&t->events, text.data, text.size);
-    t->count++;
+    pack_slice(&t->events, "text", text);
 }
 
 /* Add an event for an override, whose bytes are like "--drop-state\0name\0". */
@@ -134,7 +131,8 @@ static void add_events(struct timeline *t, const struct past_batch *b)
 
 int timeline_write(const struct span *span, struct buffer *into, struct error *e)
 {
-    struct timeline t = {.span = span, .entries = {.max = into->max}, .events = {.max = into->max}};
+    struct timeline t = {.span = span, .entries = into, .events = {.max = into->max}};
+    size_t begin = into->size;
     struct journal_reader journal;
     const struct past_batch *b = NULL;
     journal_reader_open(&journal, span->folder, span->checkpoint + 1);
@@ -146,11 +144,9 @@ int timeline_write(const struct span *span, struct buffer *into, struct error *e
     if (rc == 0 && t.name != 0) {
         end_script(&t, 0);
     }
-    pack_array(into, t.count);
-    into->failed = buffer_append(into, t.entries.data, t.entries.size) != 0 || t.entries.failed;
+    counted_list(into, begin);
     journal_reader_close(&journal);
     past_script_deinit(&t.script);
-    buffer_deinit(&t.entries);
     buffer_deinit(&t.events);
     return rc;
 }

@@ -11,6 +11,7 @@
 #include "pipeline/data/pack.h"
 #include "pipeline/source/received/receiver_source.h"
 #include "pipeline/source/source_report.h"
+#include "runtime/control/counted.h"
 
 #define NAMES_MAX    5                        /* of unread files, in an answer */
 #define NUMBER_MAX   INT64_C(1000000000000)   /* in a request */
@@ -46,23 +47,20 @@ static void pack_unread_names(const struct advance *a, struct buffer *answer)
 {
     const struct job *job = driver_of(a)->job;
     const struct graph *g = job->graph;
-    struct texts names = {0};
+    uint32_t room = NAMES_MAX;
+    pack_name(answer, "unread_in");
+    size_t begin = answer->size;
     for (uint32_t i = 0; i < g->source_count; i++) {
         struct source_unread unread[NAMES_MAX];
-        struct source_count left = {.unread = unread, .unread_max = NAMES_MAX - names.count};
+        struct source_count left = {.unread = unread, .unread_max = room};
         source_count(job->sources[i], &left);
-        for (uint32_t k = 0; k < left.unread_count && unread[k].bytes > 0; k++) {
-            char *name = source_name_partition(job->sources[i], unread[k].partition);
+        for (uint32_t k = 0; k < left.unread_count && unread[k].bytes > 0; k++, room--) {
+            OWNED char *name = source_name_partition(job->sources[i], unread[k].partition);
             const char *label = g->operators[g->sources[i].operator_id].label;
-            texts_add(&names, name != NULL ? name : memory_text(label));
+            pack_name(answer, name != NULL ? name : label);
         }
     }
-    pack_name(answer, "unread_in");
-    pack_array(answer, names.count);
-    for (uint32_t i = 0; i < names.count; i++) {
-        pack_name(answer, names.items[i]);
-    }
-    texts_clear(&names);
+    counted_list(answer, begin);
 }
 
 void advance_count_epoch(struct advance *a, const struct epoch_report *report)

@@ -18,6 +18,7 @@
 #include "observe/inspect/why.h"
 #include "pipeline/data/pack.h"
 #include "runtime/control/backup.h"
+#include "runtime/control/counted.h"
 #include "runtime/control/history.h"
 #include "runtime/control/past_request.h"
 #include "runtime/run/service/service.h"
@@ -86,13 +87,14 @@ static int stats(void *context, struct slice request, struct buffer *answer, str
     (void)e;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    uint32_t more = (uint32_t)TROUBLES_STATS_FIELDS + (r->cluster != NULL) + (r->advance != NULL);
-    stats_pack(&r->now->stats, &r->now->driver, more, answer);
+    size_t begin = answer->size;
+    stats_pack(&r->now->stats, &r->now->driver, answer);
     pack_manual_clock(r, answer);
     if (r->cluster != NULL) {
         pack_text(answer, "instance", r->now->job.options.share->instance);
     }
     troubles_pack_stats(&troubles, answer);
+    counted_map(answer, begin);
     return 0;
 }
 

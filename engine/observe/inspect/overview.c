@@ -13,6 +13,7 @@
 #include "pipeline/data/pack.h"
 #include "pipeline/source/source_report.h"
 #include "pipeline/state/state_size.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/output_figures.h"
 
 #define REFRESH_US 1000000
@@ -27,8 +28,7 @@
 static void pack_states(struct script_run *s, uint32_t shards, struct buffer *into)
 {
     const struct job *job = &s->job;
-    OWNED_BUFFER list = {.max = into->max};
-    uint32_t count = 0;
+    size_t begin = into->size;
     for (uint32_t i = 0; i < job->graph->stage_count && job->data->store != NULL; i++) {
         const struct graph_stage *stage = &job->graph->stages[i];
         if (stage->has_state) {
@@ -36,17 +36,15 @@ static void pack_states(struct script_run *s, uint32_t shards, struct buffer *in
             struct state_size size;
             int rc = state_size_of_shards(job->data->store, state->number,
                                           stats_layout_of(job, state), shards, &size, NULL);
-            pack_map(&list, 5);
-            pack_text(&list, "id", stats_id(&s->stats, job, stage->operator_id));
-            pack_number(&list, "keys", floor(size.entries));
-            pack_number(&list, "bytes", floor(size.bytes));
-            pack_number(&list, "estimates", size.kind == SIZE_ESTIMATED);
-            pack_number(&list, "lower_bounds", rc != 0 || size.kind == SIZE_AT_LEAST);
-            count++;
+            pack_map(into, 5);
+            pack_text(into, "id", stats_id(&s->stats, job, stage->operator_id));
+            pack_number(into, "keys", floor(size.entries));
+            pack_number(into, "bytes", floor(size.bytes));
+            pack_number(into, "estimates", size.kind == SIZE_ESTIMATED);
+            pack_number(into, "lower_bounds", rc != 0 || size.kind == SIZE_AT_LEAST);
         }
     }
-    pack_array(into, count);
-    (void)!buffer_append(into, list.data, list.size);
+    counted_list(into, begin);
 }
 
 void overview_pack_report(struct runner *r, uint32_t shards, struct buffer *into)
@@ -54,11 +52,10 @@ void overview_pack_report(struct runner *r, uint32_t shards, struct buffer *into
     struct script_run *s = r->now;
     char path[PATH_MAX];
     struct error e;
-    struct source_count left = {0};
-    for (uint32_t i = 0; i < s->job.graph->source_count && shards != 0; i++) {
-        source_count(s->job.sources[i], &left);
-    }
-    stats_pack_figures(&s->stats, &s->driver, 8 + question_count(), into);
+    struct source_count left =
+        sources_count(s->job.sources, shards != 0 ? s->job.graph->source_count : 0);
+    size_t begin = into->size;
+    stats_pack_figures(&s->stats, &s->driver, into);
     pack_text(into, "data", realpath(r->data.path, path) != NULL ? path : r->data.path);
     pack_number(into, "records", (double)s->driver.total_records);
     pack_number(into, "lag", (double)left.lag);
@@ -76,6 +73,7 @@ void overview_pack_report(struct runner *r, uint32_t shards, struct buffer *into
         /* the instance's page warns of errors */
         (void)(*q)->pack_for_page(&s->job, shards, into, &e);
     }
+    counted_map(into, begin);
 }
 
 /* --- the list of instances --- */

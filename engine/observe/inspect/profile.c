@@ -4,6 +4,7 @@
 #include "job/epoch/rejects_text.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/script/profile/sampler.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/runner.h"
 
 /*
@@ -20,11 +21,6 @@ static struct {
     uint64_t script_hash;
 } profile;
 
-struct samples {
-    struct buffer packed;
-    uint32_t count;
-};
-
 static void pack_sample(void *context, const struct sample *s, int64_t used_ns)
 {
     static const char *const names[WORK_COUNT] = {
@@ -37,9 +33,7 @@ static void pack_sample(void *context, const struct sample *s, int64_t used_ns)
         [WORK_OUTPUTS] = "outputs",     [WORK_COORDINATOR] = "coordinator",
         [WORK_ROCKSDB] = "rocksdb",     [WORK_KAFKA] = "kafka",
     };
-    struct samples *all = context;
-    struct buffer *into = &all->packed;
-    all->count++;
+    struct buffer *into = context;
     pack_map(into, 6);
     pack_text(into, "work", names[s->place.work]);
     pack_text(into, "operator", s->label);
@@ -47,16 +41,6 @@ static void pack_sample(void *context, const struct sample *s, int64_t used_ns)
     pack_number(into, "line", s->place.line);
     pack_number(into, "seconds", (double)used_ns / 1e9);
     pack_flag(into, "is_compiled", s->place.is_compiled);
-}
-
-static void pack_samples(struct buffer *into)
-{
-    struct samples all = {0};
-    buffer_init(&all.packed, LIMIT_CONTROL_ANSWER_BYTES);
-    sampler_each(pack_sample, &all);
-    pack_array(into, all.count);
-    (void)!buffer_append(into, all.packed.data, all.packed.size); /* `into` notes a failure */
-    buffer_deinit(&all.packed);
 }
 
 static void pack_texts(const struct source_text *source, struct buffer *into)
@@ -93,8 +77,7 @@ static void pack_rejects(const struct script_run *run, struct buffer *into)
         rejects_add_first(&run->job, most, 0, &text);
     }
     pack_number(into, "rejected", (double)count);
-    pack_name(into, "reason");
-    pack_string(into, text.size > 0 ? text.data : "", text.size);
+    pack_slice(into, "reason", buffer_slice(&text));
 }
 
 static void pack_profile(const struct script_run *run, struct buffer *into)
@@ -111,7 +94,9 @@ static void pack_profile(const struct script_run *run, struct buffer *into)
     pack_name(into, "texts");
     pack_texts(run->job.options.source, into);
     pack_name(into, "samples");
-    pack_samples(into);
+    size_t begin = into->size;
+    sampler_each(pack_sample, into);
+    counted_list(into, begin);
 }
 
 int inspect_profile(void *runner, struct slice request, struct buffer *answer, struct error *e)

@@ -11,6 +11,7 @@
 #include "job/epoch/rejects_pack.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/script/values.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/background.h"
 
 #define STEP_PREFIX   "step-" /* as compile/steps.lua names their outputs */
@@ -102,27 +103,22 @@ static bool is_by_time(const struct graph_stage *s)
 /* Append the operators in the order of time, whose rows need not come from the given records. */
 static void pack_holders(const struct graph *g, struct buffer *into)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < g->stage_count; i++) {
-        count += is_by_time(&g->stages[i]);
-    }
     pack_name(into, "in_time_order");
-    pack_array(into, count);
+    size_t begin = into->size;
     for (uint32_t i = 0; i < g->stage_count; i++) {
         if (is_by_time(&g->stages[i])) {
             pack_name(into, graph_json_label(&g->operators[g->stages[i].operator_id]));
         }
     }
+    counted_list(into, begin);
 }
 
 static void inspect_steps(void *context, const struct driver *d)
 {
     struct inspection *x = context;
     const struct graph *g = d->job->graph;
-    uint32_t count = 0;
     for (uint32_t i = 0; i < g->output_count; i++) {
         buffer_init(&x->steps[i].rows, LIMIT_CONTROL_ANSWER_BYTES);
-        count += step_of(g, i) != NULL;
     }
     capture_rows(&d->commit, take_rows, x);
     pack_map(&x->answer, 4u + (x->runner->cluster != NULL));
@@ -132,13 +128,14 @@ static void inspect_steps(void *context, const struct driver *d)
     pack_holders(g, &x->answer);
     pack_number(&x->answer, "late_by", (double)late_by_ms(d));
     pack_name(&x->answer, "steps");
-    pack_array(&x->answer, count);
+    size_t begin = x->answer.size;
     for (uint32_t i = 0; i < g->output_count; i++) {
         if (step_of(g, i) != NULL) {
             pack_step(step_of(g, i), &x->steps[i], &x->answer);
         }
         buffer_deinit(&x->steps[i].rows);
     }
+    counted_list(&x->answer, begin);
     pack_name(&x->answer, "errors");
     rejects_pack(d->job, &d->commit.rejects.run, &x->answer);
 }

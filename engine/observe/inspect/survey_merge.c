@@ -3,6 +3,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/pack.h"
+#include "runtime/control/counted.h"
 
 struct survey_answers survey_answers_field(const struct survey_answers *all, const char *name)
 {
@@ -36,12 +37,6 @@ static void cursor_step(struct cursor *c)
     c->item = --c->left > 0 ? msgpack_next(c->list, &c->at) : (struct slice){0};
 }
 
-static void append(struct buffer *into, const struct buffer *from)
-{
-    (void)!buffer_append(into, from->data, from->size);
-    into->failed |= from->failed;
-}
-
 /* --- sorted lists --- */
 
 typedef bool (*is_before_fn)(struct slice a, struct slice b);
@@ -55,7 +50,7 @@ static struct slice merge(const struct survey_answers *all, is_before_fn is_befo
                           struct slice end, struct buffer *into)
 {
     struct cursor cursors[SURVEY_INSTANCES_MAX];
-    OWNED_BUFFER items = {.max = into->max};
+    size_t begin = into->size;
     for (uint32_t i = 0; i < all->count; i++) {
         cursors[i] = cursor_begin(all->items[i].body);
     }
@@ -69,11 +64,10 @@ static struct slice merge(const struct survey_answers *all, is_before_fn is_befo
             }
         }
         if (first == NULL || count == limit) {
-            pack_array(into, count);
-            append(into, &items);
+            counted_list(into, begin);
             return next;
         }
-        (void)!buffer_append(&items, next.data, next.size);
+        (void)!buffer_append(into, next.data, next.size);
         cursor_step(first);
     }
 }
@@ -147,15 +141,13 @@ static struct survey_answers find_same(const struct survey_answers *all, struct 
     return same;
 }
 
-/* @param more  fields that the caller appends to the map */
+/* Append the fields of a map. */
 static void pack_sum(struct slice item, const struct survey_answers *same,
-                     const struct survey_sum *how, uint32_t more, struct buffer *into)
+                     const struct survey_sum *how, struct buffer *into)
 {
-    OWNED_BUFFER fields = {.max = into->max};
-    uint32_t count = 1 + more;
-    pack_copy(&fields, how->id, cell_find(item, how->id));
-    for (const char *const *name = how->copied; *name != NULL; name++, count++) {
-        pack_copy(&fields, *name, cell_find(item, *name));
+    pack_copy(into, how->id, cell_find(item, how->id));
+    for (const char *const *name = how->copied; *name != NULL; name++) {
+        pack_copy(into, *name, cell_find(item, *name));
     }
     for (const char *const *name = how->summed; *name != NULL; name++) {
         double sum = 0;
@@ -165,12 +157,9 @@ static void pack_sum(struct slice item, const struct survey_answers *same,
             is_there = is_there || cell_find(same->items[i].body, *name).size > 0;
         }
         if (is_there) {
-            pack_number(&fields, *name, sum);
-            count++;
+            pack_number(into, *name, sum);
         }
     }
-    pack_map(into, count);
-    append(into, &fields);
 }
 
 void survey_merge_sums(const struct survey_answers *all, const struct survey_sum *how,
@@ -179,7 +168,9 @@ void survey_merge_sums(const struct survey_answers *all, const struct survey_sum
     struct cursor c = find_longest(all);
     for (pack_array(into, c.left); c.left > 0; cursor_step(&c)) {
         struct survey_answers same = find_same(all, c.item, how->id);
-        pack_sum(c.item, &same, how, 0, into);
+        size_t begin = into->size;
+        pack_sum(c.item, &same, how, into);
+        counted_map(into, begin);
     }
 }
 
@@ -190,8 +181,10 @@ void survey_merge_sums_and_keys(const struct survey_answers *all, const struct s
     for (pack_array(into, c.left); c.left > 0; cursor_step(&c)) {
         struct survey_answers same = find_same(all, c.item, how->id);
         struct survey_answers keys = survey_answers_field(&same, "keys");
-        pack_sum(c.item, &same, how, 1, into);
+        size_t begin = into->size;
+        pack_sum(c.item, &same, how, into);
         pack_name(into, "keys");
         (void)merge(&keys, by_since, limit, (struct slice){0}, into);
+        counted_map(into, begin);
     }
 }

@@ -17,6 +17,7 @@
 #include "pipeline/output/kept_rows.h"
 #include "pipeline/receive/tls_server.h"
 #include "pipeline/source/source_report.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/log_queue.h"
 #include "runtime/run/output_figures.h"
 
@@ -482,11 +483,7 @@ static void pack_kept(const char *name, const struct kept_files *k, struct buffe
 static void pack_metrics(struct runner *r, struct buffer *into)
 {
     const struct graph *g = r->now->job.graph;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < g->output_count; i++) {
-        count += has_series(r, &g->outputs[i]);
-    }
-    pack_array(into, count);
+    size_t begin = into->size;
     for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
         if (has_series(r, o)) {
             struct series_figures f = series_sets_figures(r->notes.series, o);
@@ -498,33 +495,28 @@ static void pack_metrics(struct runner *r, struct buffer *into)
             pack_number(into, "over_limit", (double)f.over_limit);
         }
     }
+    counted_list(into, begin);
 }
 
 static void pack_own_figures(struct script_run *s, struct buffer *into)
 {
-    OWNED_BUFFER items = {.max = into->max};
-    uint32_t count = 0;
+    size_t begin = into->size;
     struct figures f;
     for (uint32_t i = 0, id = 0; read_own_figures(&s->job, i, &f, &id); i++) {
-        for (const struct figure *one = f.items; one < f.items + f.count; one++, count++) {
-            pack_map(&items, 4);
-            pack_text(&items, "connector", s->job.graph->operators[id].label);
-            pack_text(&items, "id", stats_id(&s->stats, &s->job, id));
-            pack_text(&items, "figure", one->name);
-            pack_number(&items, one->is_gauge ? "value" : "count", one->value);
+        for (const struct figure *one = f.items; one < f.items + f.count; one++) {
+            pack_map(into, 4);
+            pack_text(into, "connector", s->job.graph->operators[id].label);
+            pack_text(into, "id", stats_id(&s->stats, &s->job, id));
+            pack_text(into, "figure", one->name);
+            pack_number(into, one->is_gauge ? "value" : "count", one->value);
         }
     }
-    pack_array(into, count);
-    (void)!buffer_append(into, items.data, items.size);
+    counted_list(into, begin);
 }
 
 static void pack_tls(struct buffer *into)
 {
-    uint32_t count = 0;
-    for (struct tls_server *s = NULL; (s = tls_server_next(s)) != NULL;) {
-        count++;
-    }
-    pack_array(into, count);
+    size_t begin = into->size;
     for (struct tls_server *s = NULL; (s = tls_server_next(s)) != NULL;) {
         struct tls_figures f = tls_server_figures(s);
         pack_map(into, 8);
@@ -537,6 +529,7 @@ static void pack_tls(struct buffer *into)
         pack_text(into, "last_failure", f.last_failure);
         pack_number(into, "renewal_failed", f.renewal != NULL);
     }
+    counted_list(into, begin);
 }
 
 void troubles_pack_stats(const struct troubles *t, struct buffer *into)

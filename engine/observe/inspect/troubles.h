@@ -76,6 +76,5 @@ void trouble_pack(const struct trouble *one, struct buffer *into);
 /** Append the troubles as a list. */
 void troubles_pack(const struct troubles *t, struct buffer *into);
 
-#define TROUBLES_STATS_FIELDS 15
 /** Append fields to the map of stats_pack: the list, and the figures that it was made from. */
 void troubles_pack_stats(const struct troubles *t, struct buffer *into);

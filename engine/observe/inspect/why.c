@@ -4,6 +4,7 @@
 #include "observe/inspect/troubles.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/source/source_report.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/status.h"
 
 static void pack_holder(const struct job *job, const struct watermark_partition *p,
@@ -49,7 +50,7 @@ static void pack_event(const struct runner *r, uint32_t index, const struct wate
     const struct watermark_partition *holder = watermark_holder(w);
     const struct watermark_partition *own =
         job->options.share != NULL ? find_own_holder(w, r->is_paused) : NULL;
-    pack_map(into, 4u + (holder != NULL) + (own != NULL) + STATS_BASIS_FIELDS);
+    size_t begin = into->size;
     stats_pack_basis(job, w, into);
     pack_text(into, "event_time", job->graph->operators[g->operator_id].label);
     pack_number(into, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
@@ -63,6 +64,7 @@ static void pack_event(const struct runner *r, uint32_t index, const struct wate
         pack_name(into, "own_holder");
         pack_holder(job, own, into);
     }
+    counted_map(into, begin);
 }
 
 static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into)
@@ -90,24 +92,16 @@ static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into
                            : g->operators[g->sources[__builtin_ctzll(awaited)].operator_id].label);
 }
 
-static bool is_behind(const struct catch_up *c)
-{
-    return c->lag.has_backlog || c->lag.after_ms > 0;
-}
-
 static void pack_lags(const struct driver *d, struct buffer *into)
 {
     const struct lags *l = &d->commit.times.lags;
-    uint32_t count = 0;
+    size_t begin = into->size;
     for (uint32_t i = 0; i < l->count; i++) {
-        count += is_behind(&l->now[i]);
-    }
-    pack_array(into, count);
-    for (uint32_t i = 0; i < l->count; i++) {
-        if (is_behind(&l->now[i])) {
+        if (l->now[i].lag.has_backlog || l->now[i].lag.after_ms > 0) {
             pack_lag(d, i, into);
         }
     }
+    counted_list(into, begin);
 }
 
 void inspect_why(struct runner *r, struct buffer *into)

@@ -14,17 +14,14 @@
 #include "observe/inspect/question.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/source/source_report.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/status.h"
 
 #define LINE_SEARCH_BYTES (256 * KIB) /* an error further on has only its offset */
 
 static struct source_count count_unread(const struct job *job)
 {
-    struct source_count left = {0};
-    for (uint32_t i = 0; i < job->graph->source_count; i++) {
-        source_count(job->sources[i], &left);
-    }
-    return left;
+    return sources_count(job->sources, job->graph->source_count);
 }
 
 const char *report_hindrance(const struct runner *r)
@@ -150,16 +147,13 @@ static void pack_operator(const struct graph_operator *o, uint32_t id, struct bu
 /* Append the same operators as the stats have, in the same order. */
 static void pack_graph(const struct graph *g, struct buffer *b)
 {
-    uint32_t count = 0;
-    for (uint32_t id = 1; id <= g->operator_count; id++) {
-        count += g->operators[id].role != ROLE_UNUSED;
-    }
-    pack_array(b, count);
+    size_t begin = b->size;
     for (uint32_t id = 1; id <= g->operator_count; id++) {
         if (g->operators[id].role != ROLE_UNUSED) {
             pack_operator(&g->operators[id], id, b);
         }
     }
+    counted_list(b, begin);
 }
 
 static void pack_settings(const struct settings *settings, struct buffer *b)
@@ -174,23 +168,15 @@ static void pack_settings(const struct settings *settings, struct buffer *b)
     }
 }
 
-static bool is_chart(const struct graph_output *output)
-{
-    return kind_can(output->kind, CAPABILITY_SHOWS_CHART);
-}
-
 static void pack_charts(const struct graph *g, struct buffer *b)
 {
-    uint32_t count = 0;
+    size_t begin = b->size;
     for (uint32_t i = 0; i < g->output_count; i++) {
-        count += is_chart(&g->outputs[i]);
-    }
-    pack_array(b, count);
-    for (uint32_t i = 0; i < g->output_count; i++) {
-        if (is_chart(&g->outputs[i])) {
+        if (kind_can(g->outputs[i].kind, CAPABILITY_SHOWS_CHART)) {
             pack_settings(&g->outputs[i].settings, b);
         }
     }
+    counted_list(b, begin);
 }
 
 static void pack_questions(const struct runner *r, struct buffer *into)
@@ -223,8 +209,10 @@ void report_pack(struct runner *r, const struct time_series *time_series, bool i
     pack_name(into, "sums");
     pack_sums(&time_series->sums, into);
     pack_name(into, "stats");
-    stats_pack_figures(&now->stats, &now->driver, TROUBLES_STATS_FIELDS, into);
+    size_t begin = into->size;
+    stats_pack_figures(&now->stats, &now->driver, into);
     troubles_pack_stats(&troubles, into);
+    counted_map(into, begin);
     pack_name(into, "errors");
     rejects_pack_within(&now->job, &now->driver.commit.rejects.run, LINE_SEARCH_BYTES, 0, into);
     pack_name(into, "graph");

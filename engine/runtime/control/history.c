@@ -7,6 +7,7 @@
 #include "job/start/versions.h"
 #include "job/start/withdrawn.h"
 #include "pipeline/data/pack.h"
+#include "runtime/control/counted.h"
 
 static void add_values(struct buffer *b, const char *name, const struct named_texts *list)
 {
@@ -53,25 +54,20 @@ static void add_version(struct buffer *b, const struct source_text *s, uint32_t 
                         bool with_text, const struct withdrawn *w, const struct source_text *before)
 {
     uint64_t repair_from = number == 1 ? w->since : 0;
-    bool is_withdrawn = withdrawn_has(w, source_text_hash(s));
     OWNED char *hash = text_format("%016" PRIx64, source_text_hash(s));
-    uint32_t count = 2 + (s->time_ms > 0 ? 1u : 0) + (s->first_epoch > 0 ? 1u : 0);
-    pack_map(b, count + (s->lacks_values ? 0 : 3) + (with_text ? 2 : 0) +
-                    (repair_from > 0 ? 1 : 0) + (before != NULL ? 1 : 0) + (is_withdrawn ? 1 : 0));
+    size_t begin = b->size;
     pack_text(b, "path", s->path);
     pack_text(b, "hash", hash);
     if (s->time_ms > 0) {
         pack_number(b, "time", s->time_ms);
     }
     if (s->first_epoch > 0) {
-        pack_name(b, "epoch");
-        pack_uint64(b, s->first_epoch);
+        pack_number(b, "epoch", (double)s->first_epoch);
     }
     if (repair_from > 0) {
-        pack_name(b, "repair_from");
-        pack_uint64(b, repair_from);
+        pack_number(b, "repair_from", (double)repair_from);
     }
-    if (is_withdrawn) {
+    if (withdrawn_has(w, source_text_hash(s))) {
         pack_flag(b, "is_withdrawn", true);
     }
     if (!s->lacks_values) {
@@ -80,8 +76,7 @@ static void add_version(struct buffer *b, const struct source_text *s, uint32_t 
     if (before != NULL) {
         pack_name(b, "values_before");
         pack_map(b, 4);
-        pack_name(b, "replaced_in");
-        pack_uint64(b, before->first_epoch);
+        pack_number(b, "replaced_in", (double)before->first_epoch);
         add_all_values(b, before);
     }
     if (with_text) {
@@ -89,27 +84,26 @@ static void add_version(struct buffer *b, const struct source_text *s, uint32_t 
         pack_string(b, s->text, s->size);
         add_modules(b, &s->modules);
     }
+    counted_map(b, begin);
 }
 
 static int add_list(const struct data_folder *d, const struct withdrawn *w, struct buffer *into,
                     struct error *e)
 {
-    struct source_text texts[VERSIONS_KEPT];
+    struct source_text text;
     struct source_text before;
-    uint8_t count = 0;
+    size_t begin = into->size;
     int rc = versions_read_values_before(d->store, &before, e);
     if (rc != 0 && rc != MILL_ENOENT) {
         return rc;
     }
     bool has_before = rc == 0;
-    while (count < VERSIONS_KEPT && (rc = versions_read(d->store, count, &texts[count], e)) == 0) {
-        count++;
+    for (uint8_t i = 0; i < VERSIONS_KEPT && (rc = versions_read(d->store, i, &text, e)) == 0;
+         i++) {
+        add_version(into, &text, i + 1u, false, w, i == 0 && has_before ? &before : NULL);
+        source_text_deinit(&text);
     }
-    pack_array(into, count);
-    for (uint8_t i = 0; i < count; i++) {
-        add_version(into, &texts[i], i + 1u, false, w, i == 0 && has_before ? &before : NULL);
-        source_text_deinit(&texts[i]);
-    }
+    counted_list(into, begin);
     if (has_before) {
         source_text_deinit(&before);
     }

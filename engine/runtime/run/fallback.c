@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/pack.h"
+#include "runtime/control/counted.h"
 
 #define MINUTE_MS      60000
 #define TEXT_BYTES_MAX ((size_t)256 << 20)
@@ -20,11 +21,11 @@ static void add_choice(struct buffer *b, enum override_kind kind, const char *na
 }
 
 /* Appends the choices for going back: drop the states that the next script adds, empty those that
- * it replaces, and undo its renames. @return the number of choices */
-static uint32_t add_choices(struct buffer *b, const struct identity_set *now,
-                            const struct identity_set *next)
+ * it replaces, and undo its renames. */
+static void add_choices(struct buffer *b, const struct identity_set *now,
+                        const struct identity_set *next)
 {
-    uint32_t count = 0;
+    size_t begin = b->size;
     for (uint32_t k = 0; k < next->count; k++) {
         const struct identity *i = &next->items[k];
         if (i->category != IDENTITY_STATE || !i->is_present || identity_is_derived(i)) {
@@ -34,27 +35,22 @@ static uint32_t add_choices(struct buffer *b, const struct identity_set *now,
         const struct identity *replaced = identity_numbered(now, IDENTITY_STATE, i->predecessor);
         if (old == NULL && replaced != NULL && replaced->is_present) {
             add_choice(b, OVERRIDE_RESET_STATE, replaced->identity);
-            count++;
         } else if (old == NULL || !old->is_present) {
             add_choice(b, OVERRIDE_DROP_STATE, i->identity);
-            count++;
         } else if (strcmp(old->identity, i->identity) != 0) {
             OWNED char *names = text_format("%s=%s", old->identity, i->identity);
             add_choice(b, OVERRIDE_WAS, names);
-            count++;
         }
     }
-    return count;
+    counted_list(b, begin);
 }
 
 static void make_request(struct buffer *b, const struct job *now, const struct job *next)
 {
-    OWNED_BUFFER counted = {.max = LIMIT_CONTROL_REQUEST_BYTES};
     buffer_init(b, LIMIT_CONTROL_REQUEST_BYTES);
     pack_map(b, 2);
     pack_number(b, "stored", 0);
     pack_name(b, "choices");
-    pack_array(b, add_choices(&counted, &now->identities, &next->identities));
     add_choices(b, &now->identities, &next->identities);
 }
 

@@ -9,6 +9,7 @@
 #include "cluster/kafka_committer.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/output/remote.h"
+#include "runtime/control/counted.h"
 
 /* In a cluster, an output that sends its rows with the epoch has no lane to a server.
  * @return NULL: the output has no counts */
@@ -129,11 +130,7 @@ static bool is_own(const struct job *job, uint32_t index)
 
 void output_figures_pack(struct script_run *s, struct buffer *into)
 {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < output_figures_count(s); i++) {
-        count += !is_own(&s->job, i);
-    }
-    pack_array(into, count);
+    size_t begin = into->size;
     for (uint32_t i = 0; i < output_figures_count(s); i++) {
         if (!is_own(&s->job, i)) {
             struct output_figures f;
@@ -141,4 +138,5 @@ void output_figures_pack(struct script_run *s, struct buffer *into)
             pack_output(s, &f, into);
         }
     }
+    counted_list(into, begin);
 }

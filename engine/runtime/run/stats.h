@@ -43,14 +43,11 @@ const char *stats_id(struct stats *s, const struct job *job, uint32_t operator_i
 
 enum state_layout stats_layout_of(const struct job *job, const struct identity *state);
 
-/** Append a map: the batch, lists of operators, sources and event times
- *  (docs/reference/inspecting.md shows what people see).
- *  @param more  fields that the caller appends to it */
-void stats_pack(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into);
+/** Append fields to a map: the batch, lists of operators, sources and event times
+ *  (docs/reference/inspecting.md shows what people see). */
+void stats_pack(struct stats *s, const struct driver *d, struct buffer *into);
 /** As stats_pack, for a caller that asks often: does not look again at what LuaJIT compiled. */
-void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more,
-                        struct buffer *into);
+void stats_pack_figures(struct stats *s, const struct driver *d, struct buffer *into);
 
-#define STATS_BASIS_FIELDS 11
 /** Append fields to a map: what has moved a watermark, and what it holds back or assumes. */
 void stats_pack_basis(const struct job *job, const struct watermark *w, struct buffer *into);

@@ -13,6 +13,7 @@
 #include "pipeline/source/source_report.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/stage/state_form.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/stats.h"
 
 #define PARTITIONS_MAX 20 /* of a source, or an event time, that are shown */
@@ -132,14 +133,8 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     struct state_place at = {job->data->store, .operator_number = ops != NULL ? state->number : 0};
     bool holds = ops != NULL && ops->count_held != NULL;
     struct stage_held held = holds ? ops->count_held(&at) : (struct stage_held){0};
-    bool has_order = holds || lost.out_of_order > 0;
-    bool has_steps = kind_can(o->kind, CAPABILITY_HAS_STEPS);
-    bool has_figures = ops != NULL && ops->pack_figures != NULL;
-    bool has_cuts = adds_rows && lost.beyond_limit > 0;
     uint64_t untimely = count_doubted(d, id, REASON_UNTIMELY);
-    pack_map(b, 11u + (untimely > 0) + (state != NULL) + adds_rows + corrects + (lost.lacking > 0) +
-                    holds + has_order + has_steps + has_figures + has_cuts +
-                    (o->json_label != NULL));
+    size_t begin = b->size;
     pack_text(b, "operator", graph_json_label(o));
     if (o->json_label != NULL) {
         pack_text(b, "step", o->label);
@@ -161,7 +156,7 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     if (adds_rows) {
         pack_number(b, "filled", (double)count_filled(g, c, id));
     }
-    if (has_cuts) {
+    if (adds_rows && lost.beyond_limit > 0) {
         pack_number(b, "cut_gaps", (double)lost.beyond_limit);
     }
     if (corrects) {
@@ -170,13 +165,13 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     if (holds) {
         pack_number(b, "held", (double)held.records);
     }
-    if (has_order) {
+    if (holds || lost.out_of_order > 0) {
         pack_number(b, "out_of_order", (double)lost.out_of_order);
     }
-    if (has_steps) {
+    if (kind_can(o->kind, CAPABILITY_HAS_STEPS)) {
         pack_number(b, "dropped_matches", (double)lost.beyond_limit);
     }
-    if (has_figures) {
+    if (ops != NULL && ops->pack_figures != NULL) {
         uint32_t shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
         ops->pack_figures(&at, shards, b);
     }
@@ -184,18 +179,16 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     if (state != NULL) {
         pack_state(job, state, held.bytes, b);
     }
+    counted_map(b, begin);
 }
 
 static void pack_operators(struct stats *s, const struct driver *d, struct buffer *into)
 {
     const struct graph *g = d->job->graph;
     struct accounting c = {.counters = s->operators, .heads = s->heads};
-    uint32_t count = 0;
-    for (uint32_t id = 1; id <= g->operator_count && s->operators != NULL; id++) {
-        count += g->operators[id].role != ROLE_UNUSED;
-    }
-    pack_array(into, count);
-    if (count == 0) {
+    size_t begin = into->size;
+    if (s->operators == NULL) {
+        pack_array(into, 0);
         return;
     }
     accounting_follow(g, &c);
@@ -204,6 +197,7 @@ static void pack_operators(struct stats *s, const struct driver *d, struct buffe
             pack_operator(s, d, &c, id, into);
         }
     }
+    counted_list(into, begin);
 }
 
 static void pack_step(const struct graph *g, uint32_t id, struct buffer *into)
@@ -246,16 +240,13 @@ static void pack_loop(const struct graph *g, const struct graph_segment *s,
 
 static void pack_loops(const struct stats *s, const struct graph *g, struct buffer *into)
 {
-    uint32_t count = 0;
+    size_t begin = into->size;
     for (uint32_t i = 0; i < g->segment_count && s->loops != NULL; i++) {
-        count += s->loops[i].records > 0;
-    }
-    pack_array(into, count);
-    for (uint32_t i = 0; i < g->segment_count && count > 0; i++) {
         if (s->loops[i].records > 0) {
             pack_loop(g, &g->segments[i], &s->loops[i], into);
         }
     }
+    counted_list(into, begin);
 }
 
 static void pack_unread(struct source *source, const struct source_count *left, struct buffer *b)
@@ -279,8 +270,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     struct source_count left = {.unread = unread, .unread_max = PARTITIONS_MAX};
     source_count(source, &left);
     struct outage down;
-    bool has_session = g->sources[index].is_received && g->sources[index].has_messages;
-    pack_map(b, 15u + (left.has_messages ? 2 : 0) + (has_session ? 4 : 0));
+    size_t begin = b->size;
     pack_text(b, "source", g->operators[g->sources[index].operator_id].label);
     pack_text(b, "id", stats_id(s, d->job, g->sources[index].operator_id));
     pack_number(b, "up", !left.is_cut_off && !source_find_outage(source, &down));
@@ -297,7 +287,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     pack_number(b, "unknown_fields", (double)count_doubted(d, index, REASON_UNKNOWN_FIELD));
     pack_number(b, "stray", (double)count_doubted(d, index, REASON_STRAY));
     pack_number(b, "guessed_times", (double)count_doubted(d, index, REASON_TIME));
-    if (has_session) {
+    if (g->sources[index].is_received && g->sources[index].has_messages) {
         pack_number(b, "lost_connections", (double)left.lost_connections);
         pack_number(b, "lost_sessions", (double)left.lost_sessions);
         pack_number(b, "refused_filters", (double)left.refused_filters);
@@ -309,6 +299,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     }
     pack_name(b, "unread");
     pack_unread(source, &left, b);
+    counted_map(b, begin);
 }
 
 static double or_zero(int64_t time_ms)
@@ -359,7 +350,7 @@ static void pack_event(struct stats *s, const struct job *job, uint32_t index,
     const struct graph *g = job->graph;
     const struct watermark_partition *slowest[PARTITIONS_MAX];
     uint32_t count = watermark_slowest(w, PARTITIONS_MAX, slowest);
-    pack_map(b, 5 + STATS_BASIS_FIELDS);
+    size_t begin = b->size;
     pack_text(b, "event_time", g->operators[g->events[index].operator_id].label);
     pack_text(b, "id", stats_id(s, job, g->events[index].operator_id));
     pack_number(b, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
@@ -370,6 +361,7 @@ static void pack_event(struct stats *s, const struct job *job, uint32_t index,
         pack_partition(job, slowest[i], g->events[index].max_delay_ms, b);
     }
     stats_pack_basis(job, w, b);
+    counted_map(b, begin);
 }
 
 /* A table's id is its path. Queries have no path, so the second query is "the query#2". */
@@ -393,11 +385,7 @@ static void pack_table(const struct job *job, uint32_t index, struct buffer *b)
 static void pack_lookups(struct stats *s, const struct driver *d, struct buffer *b)
 {
     const struct graph *g = d->job->graph;
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < g->stage_count; i++) {
-        count += d->stages.servers[i] != NULL;
-    }
-    pack_array(b, count);
+    size_t begin = b->size;
     for (uint32_t i = 0; i < g->stage_count; i++) {
         const struct stage_server *server = d->stages.servers[i];
         struct outage down;
@@ -412,6 +400,7 @@ static void pack_lookups(struct stats *s, const struct driver *d, struct buffer 
             pack_number(b, "failed", (double)server->failed);
         }
     }
+    counted_list(b, begin);
 }
 
 static void pack_past(struct past *past, struct buffer *b)
@@ -426,19 +415,18 @@ static void pack_past(struct past *past, struct buffer *b)
     pack_number(b, "drops", (double)f.drops);
 }
 
-void stats_pack(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into)
+void stats_pack(struct stats *s, const struct driver *d, struct buffer *into)
 {
     s->wants_code = true;
     if (s->epochs > 0) {
         stats_look_at_code(s, d);
     }
-    stats_pack_figures(s, d, more, into);
+    stats_pack_figures(s, d, into);
 }
 
-void stats_pack_figures(struct stats *s, const struct driver *d, uint32_t more, struct buffer *into)
+void stats_pack_figures(struct stats *s, const struct driver *d, struct buffer *into)
 {
     const struct graph *g = d->job->graph;
-    pack_map(into, 10 + more);
     pack_name(into, "batch");
     pack_batch(s, d, into);
     pack_number(into, "batches", (double)s->epochs);

@@ -1,6 +1,7 @@
 /* Goal: each operator's figures are what went through it, also where the engine does not count it.
  * Method: an epoch with records that each kind of operator loses. */
 #include "inspect_world.h"
+#include "runtime/control/counted.h"
 #include "runtime/run/stats.h"
 
 static void figures_follow_the_records(void **state)
@@ -13,7 +14,8 @@ static void figures_follow_the_records(void **state)
                  ":map(function(l) return l + 0 end):map_to_pair(function(v) return v % 1, v end)"
                  ":reduce_by_key(function(a, b) return a + b end):to_stdout()");
     buffer_init(&answer, 100000);
-    stats_pack(&x->runner.now->stats, &x->runner.now->driver, 0, &answer);
+    stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
+    counted_map(&answer, 0);
     struct slice all = {answer.data, answer.size};
     struct slice operators = cell_find(all, "operators");
     assert_string_equal(looking_at(operators, 0, "out"), "4");
@@ -43,7 +45,8 @@ static void states_have_a_size_and_partitions_a_time(void **state)
                  ":map_to_pair(function(l) return l:match('%a'), 1 end)"
                  ":tumbling('1h'):count():to_stdout()");
     buffer_init(&answer, 100000);
-    stats_pack(&x->runner.now->stats, &x->runner.now->driver, 0, &answer);
+    stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
+    counted_map(&answer, 0);
     struct slice all = {answer.data, answer.size};
     struct slice size = looking_find(cell_find(all, "operators"), 3, "state");
     assert_true(cell_of_msgpack(cell_find(size, "keys")).num == 2);
@@ -63,7 +66,8 @@ static void a_loop_for_several_readers_has_a_step(void **state)
     looking_step(x, true,
                  "local s = job:text_file_stream('FOLDER/in') s:to_stdout() s:count():to_stdout()");
     buffer_init(&answer, 100000);
-    stats_pack(&x->runner.now->stats, &x->runner.now->driver, 0, &answer);
+    stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
+    counted_map(&answer, 0);
     struct slice loops = cell_find((struct slice){answer.data, answer.size}, "loops");
     uint32_t count = 0;
     struct slice steps = looking_find(loops, 0, "steps");
@@ -78,7 +82,8 @@ static void a_job_that_has_not_begun_has_none(void **state)
     run_plan(x, "", "values:to_stdout()");
     assert_int_equal(run_open(x), 0);
     buffer_init(&answer, 100000);
-    stats_pack(&x->runner.now->stats, &x->runner.now->driver, 0, &answer);
+    stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
+    counted_map(&answer, 0);
     assert_true(msgpack_is_plain(answer.data, answer.size));
     buffer_deinit(&answer);
 }
