@@ -15,6 +15,7 @@
 #include "command/attach/row_file.h"
 #include "command/attach/snapshot.h"
 #include "command/attach/tail.h"
+#include "command/outcome.h"
 #include "job/start/data_folder.h"
 #include "pipeline/data/json/json_exact.h"
 #include "pipeline/script/values.h"
@@ -98,16 +99,9 @@ static int close_files(lua_State *L)
 
 static struct past_fork_folder *push_files(lua_State *L)
 {
-    struct past_fork_folder *files = lua_newuserdata(L, sizeof *files);
+    static const luaL_Reg methods[] = {{"close", close_files}, {"__gc", close_files}, {NULL, NULL}};
+    struct past_fork_folder *files = outcome_push_object(L, sizeof *files, FILES, methods);
     *files = (struct past_fork_folder){.lock = -1};
-    if (luaL_newmetatable(L, FILES) != 0) {
-        static const luaL_Reg methods[] = {
-            {"close", close_files}, {"__gc", close_files}, {NULL, NULL}};
-        luaL_register(L, NULL, methods);
-        lua_pushvalue(L, -1);
-        lua_setfield(L, -2, "__index");
-    }
-    lua_setmetatable(L, -2);
     return files;
 }
 
@@ -144,14 +138,12 @@ static int past_rows(lua_State *L)
     span_warn_of_gone(&t.span);
     rc = rc == 0 ? past_fork_folder_open(files, t.span.data, &e) : rc;
     rc = rc == 0 ? fill_folder(&t, &options, files->path, &e) : rc;
-    int count = rc == 0 ? push_found(L, &t, files->path) : 2;
+    int count = rc == 0 ? push_found(L, &t, files->path) : outcome_push_failure(L, rc, &e);
     span_close(&t.span);
     memory_free(t.step);
     interrupt_end(&before);
     if (rc != 0) {
         past_fork_folder_close(files);
-        lua_pushnil(L);
-        lua_pushstring(L, e.message);
     }
     return count;
 }
@@ -221,18 +213,8 @@ static int change_folder(lua_State *L)
     return 1;
 }
 
-void attach_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"past_rows", past_rows},
-        {"rows_folder", rows_folder},
-        {"snapshot", snapshot_from_lua},
-        {"tail", tail_from_lua},
-        {"give_way", give_way},
-        {"exact_json", exact_json},
-        {"run_command", run_command},
-        {"change_folder", change_folder},
-        {NULL, NULL},
-    };
-    luaL_register(L, NULL, functions);
-}
+const luaL_Reg attach_functions[] = {
+    {"past_rows", past_rows},     {"rows_folder", rows_folder},     {"snapshot", snapshot_from_lua},
+    {"tail", tail_from_lua},      {"give_way", give_way},           {"exact_json", exact_json},
+    {"run_command", run_command}, {"change_folder", change_folder}, {NULL, NULL},
+};

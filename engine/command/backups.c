@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "command/comparing.h"
 #include "command/moving.h"
+#include "command/outcome.h"
 #include "job/start/owner.h"
 #include "pipeline/output/published_epoch.h"
 #include "pipeline/script/plan_read.h"
@@ -123,19 +124,16 @@ static int close_bucket(lua_State *L)
 
 static int open_bucket(lua_State *L)
 {
+    static const luaL_Reg methods[] = {{"__gc", close_bucket}, {NULL, NULL}};
     struct error e = {0};
     struct arena arena;
     const char *url = need_text(L, "url");
     lua_settop(L, 1);
     arena_init(&arena);
     const struct settings settings = plan_read_settings(L, &arena);
-    struct bucket *b = lua_newuserdata(L, sizeof *b);
+    struct bucket *b = outcome_push_object(L, sizeof *b, BUCKET_TYPE, methods);
     int rc = bucket_open(b, url, &settings, comparing_stop_flag(), &e);
     arena_deinit(&arena);
-    luaL_newmetatable(L, BUCKET_TYPE);
-    lua_pushcfunction(L, close_bucket);
-    lua_setfield(L, -2, "__gc");
-    lua_setmetatable(L, -2);
     push_result(L, rc, &e);
     values_set_flag(L, "is_backup", b->is_one_backup);
     if (rc == 0) {
@@ -304,18 +302,14 @@ static int backup_origin(lua_State *L)
     return 1;
 }
 
-void backups_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"adopt", adopt},
-        {"backup", backup},
-        {"backup_origin", backup_origin},
-        {"check", check_path},
-        {"list_backups", list_backups},
-        {"open_bucket", open_bucket},
-        {"refill", refill},
-        {"restore", restore},
-        {NULL, NULL},
-    };
-    luaL_register(L, NULL, functions);
-}
+const luaL_Reg backups_functions[] = {
+    {"adopt", adopt},
+    {"backup", backup},
+    {"backup_origin", backup_origin},
+    {"check", check_path},
+    {"list_backups", list_backups},
+    {"open_bucket", open_bucket},
+    {"refill", refill},
+    {"restore", restore},
+    {NULL, NULL},
+};

@@ -26,7 +26,6 @@
  */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
-/** Add the functions to the table on top of the stack. */
-void backups_register(lua_State *L);
+extern const luaL_Reg backups_functions[];

@@ -7,8 +7,10 @@
 #include "change/reload/review.h"
 #include "change/reload/withdrawal.h"
 #include "command/attach.h"
+#include "command/backups.h"
 #include "command/cluster_instance.h"
 #include "command/health.h"
+#include "command/job_search.h"
 #include "command/job_service.h"
 #include "command/kept_log.h"
 #include "command/outcome.h"
@@ -537,11 +539,9 @@ static int launch_state(lua_State *L)
     const struct command_run *run = check_run(l, L);
     struct error e = {0};
     OWNED_BUFFER answer = {.max = LIMIT_CONTROL_ANSWER_BYTES};
-    if (inspect_state(&run->runner.now->job, SHARDS_ALL, buffer_slice(&l->value), &answer, &e) !=
-        0) {
-        lua_pushnil(L);
-        lua_pushstring(L, e.message);
-        return 2;
+    int rc = inspect_state(&run->runner.now->job, SHARDS_ALL, buffer_slice(&l->value), &answer, &e);
+    if (rc != 0) {
+        return outcome_push_failure(L, rc, &e);
     }
     lua_pushlstring(L, answer.data, answer.size);
     return 1;
@@ -604,13 +604,13 @@ static void add_methods(lua_State *L)
 
 static void add_functions(lua_State *L)
 {
-    tools_register(L);
-    prompt_register(L);
-    attach_register(L);
-    profiling_register(L);
-    job_service_register(L);
-    health_register(L);
-    kept_log_register(L);
+    static const luaL_Reg *const lists[] = {
+        tools_functions,       backups_functions, job_search_functions,
+        prompt_functions,      attach_functions,  profiling_functions,
+        job_service_functions, health_functions,  kept_log_functions};
+    for (size_t i = 0; i < sizeof lists / sizeof *lists; i++) {
+        luaL_register(L, NULL, lists[i]);
+    }
 }
 
 void command_preload(lua_State *L, const struct embedded_module *modules)

@@ -43,8 +43,6 @@ struct folder_runner {
     bool said_empty;
 };
 
-/* --- the names in the folder --- */
-
 /* --- one script --- */
 
 static void on_saved(void *context)

@@ -66,8 +66,4 @@ static int ask(lua_State *L)
     return count;
 }
 
-void health_register(lua_State *L)
-{
-    lua_pushcfunction(L, ask);
-    lua_setfield(L, -2, "health");
-}
+const luaL_Reg health_functions[] = {{"health", ask}, {NULL, NULL}};

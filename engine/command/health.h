@@ -9,7 +9,6 @@
  */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
-/** Add the function to the table on top of the stack. */
-void health_register(lua_State *L);
+extern const luaL_Reg health_functions[];

@@ -56,9 +56,7 @@ static int64_t changed_ms(const char *folder, const char *name)
 {
     OWNED char *path = text_path(folder, name);
     struct stat s;
-    int64_t time_ms =
-        stat(path, &s) == 0 ? s.st_mtim.tv_sec * 1000 + s.st_mtim.tv_nsec / 1000000 : 0;
-    return time_ms;
+    return stat(path, &s) == 0 ? s.st_mtim.tv_sec * 1000 + s.st_mtim.tv_nsec / 1000000 : 0;
 }
 
 /* The lock is written at a start; the control socket is removed at an end, and a job that was

@@ -162,18 +162,8 @@ static int set_variable(lua_State *L)
     return 0;
 }
 
-void job_search_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"services", services},
-        {"look_at", look_at},
-        {"running_jobs", running_jobs},
-        {"act_as_owner", act_as_owner},
-        {"leave_owner", leave_owner},
-        {"stay_owner", stay_owner},
-        {"with_reach", with_reach},
-        {"set_variable", set_variable},
-        {NULL, NULL},
-    };
-    luaL_register(L, NULL, functions);
-}
+const luaL_Reg job_search_functions[] = {
+    {"services", services},         {"look_at", look_at},           {"running_jobs", running_jobs},
+    {"act_as_owner", act_as_owner}, {"leave_owner", leave_owner},   {"stay_owner", stay_owner},
+    {"with_reach", with_reach},     {"set_variable", set_variable}, {NULL, NULL},
+};

@@ -18,7 +18,6 @@
  */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
-/** Add the functions to the table on top of the stack. */
-void job_search_register(lua_State *L);
+extern const luaL_Reg job_search_functions[];

@@ -225,9 +225,5 @@ static int end(lua_State *L)
     return 0;
 }
 
-void job_service_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"service_begin", begin}, {"service_end", end}, {NULL, NULL}};
-    luaL_register(L, NULL, functions);
-}
+const luaL_Reg job_service_functions[] = {
+    {"service_begin", begin}, {"service_end", end}, {NULL, NULL}};

@@ -12,7 +12,7 @@
  */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
 #include "runtime/run/runner.h"
 
@@ -37,5 +37,4 @@ void job_service_start(struct job_service *s, struct runner *r);
  */
 void job_service_stop(struct job_service *s, const struct runner *r, const struct error *e);
 
-/** Add the functions to the table on top of the stack. */
-void job_service_register(lua_State *L);
+extern const luaL_Reg job_service_functions[];

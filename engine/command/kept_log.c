@@ -68,13 +68,9 @@ static int release_log(lua_State *L)
     return 0;
 }
 
-void kept_log_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"keep_log", keep_log},
-        {"take_log", take_log},
-        {"release_log", release_log},
-        {NULL, NULL},
-    };
-    luaL_register(L, NULL, functions);
-}
+const luaL_Reg kept_log_functions[] = {
+    {"keep_log", keep_log},
+    {"take_log", take_log},
+    {"release_log", release_log},
+    {NULL, NULL},
+};

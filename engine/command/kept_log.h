@@ -10,7 +10,6 @@
  */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
-/** Add the functions to the table on top of the stack. */
-void kept_log_register(lua_State *L);
+extern const luaL_Reg kept_log_functions[];

@@ -1,7 +1,7 @@
-/* The two forms in which a command tells the Lua half how it has ended. */
+/* The forms in which a command gives the Lua half its result. */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
 #include "base/error.h"
 
@@ -20,4 +20,19 @@ static inline int outcome_push_failure(lua_State *L, int rc, const struct error 
     lua_pushstring(L, e->message);
     lua_pushinteger(L, error_exit_code(rc));
     return 3;
+}
+
+/** Push a userdata of a class. @param methods  they include __gc  @return its uninitialised bytes
+ */
+static inline void *outcome_push_object(lua_State *L, size_t size, const char *class_name,
+                                        const luaL_Reg *methods)
+{
+    void *object = lua_newuserdata(L, size);
+    if (luaL_newmetatable(L, class_name) != 0) {
+        luaL_register(L, NULL, methods);
+        lua_pushvalue(L, -1);
+        lua_setfield(L, -2, "__index");
+    }
+    lua_setmetatable(L, -2);
+    return object;
 }

@@ -1,7 +1,6 @@
 #include "command/profiling.h"
 
 #include <errno.h>
-#include <ftw.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,8 +12,7 @@
 #include "base/machine/environment.h"
 #include "base/memory.h"
 #include "base/text.h"
-
-#define OPEN_FOLDERS_MAX 8
+#include "base/tree.h"
 
 static int wait_for_signal(lua_State *L)
 {
@@ -43,30 +41,18 @@ static int make_temporary_folder(lua_State *L)
     return 2;
 }
 
-static int remove_entry(const char *path, const struct stat *status, int kind, struct FTW *walk)
-{
-    (void)status;
-    (void)kind;
-    (void)walk;
-    return remove(path);
-}
-
 static int remove_temporary_folder(lua_State *L)
 {
     const char *path = luaL_checkstring(L, 1);
-    if (nftw(path, remove_entry, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS) != 0) {
+    if (tree_remove(path, NULL) != 0) {
         log_warn("cannot remove the temporary folder %s: %s", path, strerror(errno));
     }
     return 0;
 }
 
-void profiling_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"wait_for_signal", wait_for_signal},
-        {"make_temporary_folder", make_temporary_folder},
-        {"remove_temporary_folder", remove_temporary_folder},
-        {NULL, NULL},
-    };
-    luaL_register(L, NULL, functions);
-}
+const luaL_Reg profiling_functions[] = {
+    {"wait_for_signal", wait_for_signal},
+    {"make_temporary_folder", make_temporary_folder},
+    {"remove_temporary_folder", remove_temporary_folder},
+    {NULL, NULL},
+};

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/disk.h"
 #include "command/line_editor.h"
+#include "command/outcome.h"
 #include "pipeline/script/typed_call.h"
 #include "runtime/run/terminal.h"
 
@@ -191,29 +192,13 @@ static int remember(lua_State *L)
     return 0;
 }
 
-static void push_class(lua_State *L)
-{
-    static const luaL_Reg methods[] = {
-        {"read", read_line},
-        {"remember", remember},
-        {NULL, NULL},
-    };
-    if (luaL_newmetatable(L, EDITOR) != 0) {
-        lua_newtable(L);
-        luaL_register(L, NULL, methods);
-        lua_setfield(L, -2, "__index");
-        lua_pushcfunction(L, close_editor);
-        lua_setfield(L, -2, "__gc");
-    }
-}
-
 static int make_editor(lua_State *L)
 {
+    static const luaL_Reg methods[] = {
+        {"read", read_line}, {"remember", remember}, {"__gc", close_editor}, {NULL, NULL}};
     luaL_checktype(L, 2, LUA_TFUNCTION);
-    struct lua_editor *x = lua_newuserdata(L, sizeof *x);
+    struct lua_editor *x = outcome_push_object(L, sizeof *x, EDITOR, methods);
     *x = (struct lua_editor){0};
-    push_class(L);
-    lua_setmetatable(L, -2);
     lua_pushvalue(L, 2);
     x->complete_ref = luaL_ref(L, LUA_REGISTRYINDEX);
     struct line_editor_options options = {
@@ -227,17 +212,13 @@ static int make_editor(lua_State *L)
     return x->editor == NULL ? 0 : 1;
 }
 
-void prompt_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"clock", get_clock},
-        {"is_interactive", is_interactive},
-        {"line_editor", make_editor},
-        {"names", list_names},
-        {"read_key", read_key},
-        {"terminal_height", terminal_height},
-        {"terminal_width", terminal_width},
-        {NULL, NULL},
-    };
-    luaL_register(L, NULL, functions);
-}
+const luaL_Reg prompt_functions[] = {
+    {"clock", get_clock},
+    {"is_interactive", is_interactive},
+    {"line_editor", make_editor},
+    {"names", list_names},
+    {"read_key", read_key},
+    {"terminal_height", terminal_height},
+    {"terminal_width", terminal_width},
+    {NULL, NULL},
+};

@@ -21,7 +21,6 @@
  */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
-/** Add the functions to the table on top of the stack. */
-void prompt_register(lua_State *L);
+extern const luaL_Reg prompt_functions[];

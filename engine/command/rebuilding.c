@@ -159,15 +159,10 @@ int rebuilding_review_from_lua(lua_State *L)
         rc = rc == 0 ? review(&x, &d, &options, request, &e) : rc;
         data_folder_close(&d);
     }
-    if (rc != 0) {
-        lua_pushnil(L);
-    } else if (x.plan.size == 0) {
-        lua_pushboolean(L, false);
-    } else {
+    lua_pushboolean(L, false);
+    if (x.plan.size > 0) {
         lua_pushlstring(L, x.plan.data, x.plan.size);
     }
     buffer_deinit(&x.plan);
-    lua_pushstring(L, rc == 0 ? NULL : e.message);
-    lua_pushinteger(L, rc == 0 ? 0 : error_exit_code(rc));
-    return 3;
+    return rc == 0 ? 1 : outcome_push_failure(L, rc, &e);
 }

@@ -18,11 +18,9 @@
 #include "base/text.h"
 #include "change/reload/watch.h"
 #include "command/ask.h"
-#include "command/backups.h"
 #include "command/diff.h"
 #include "command/folder.h"
 #include "command/job_list.h"
-#include "command/job_search.h"
 #include "command/outcome.h"
 #include "command/past_history.h"
 #include "command/rebuilding.h"
@@ -201,40 +199,34 @@ static int dismiss_doubts(lua_State *L)
     return 0;
 }
 
-void tools_register(lua_State *L)
-{
-    static const luaL_Reg functions[] = {
-        {"is_terminal", is_terminal},
-        {"set_colour", set_colour},
-        {"jobs", job_list_from_lua},
-        {"is_folder", is_folder},
-        {"make_folder", make_folder},
-        {"run_folder", run_folder},
-        {"supervise", supervise},
-        {"now_ms", now_ms},
-        {"wait_for_save", wait_for_save},
-        {"ask", ask_from_lua},
-        {"diff", diff_from_lua},
-        {"replay", replay_from_lua},
-        {"past", past_history_list},
-        {"check_past", past_history_check},
-        {"repair", repairing_from_lua},
-        {"rebuild", rebuilding_from_lua},
-        {"review", rebuilding_review_from_lua},
-        {"failpoints", failpoints},
-        {"dismiss_doubts", dismiss_doubts},
-        {"log_as", log_as},
-        {"log", log_message},
-        {"stop", stop},
-        {"edit_state", state_command_edit},
-        {"export_state", state_command_export},
-        {"stored", stored},
-        {"is_running", is_running},
-        {"waiting_letters", waiting_letters_from_lua},
-        {"job_folder", waiting_letters_job_folder},
-        {NULL, NULL},
-    };
-    luaL_register(L, NULL, functions);
-    backups_register(L);
-    job_search_register(L);
-}
+const luaL_Reg tools_functions[] = {
+    {"is_terminal", is_terminal},
+    {"set_colour", set_colour},
+    {"jobs", job_list_from_lua},
+    {"is_folder", is_folder},
+    {"make_folder", make_folder},
+    {"run_folder", run_folder},
+    {"supervise", supervise},
+    {"now_ms", now_ms},
+    {"wait_for_save", wait_for_save},
+    {"ask", ask_from_lua},
+    {"diff", diff_from_lua},
+    {"replay", replay_from_lua},
+    {"past", past_history_list},
+    {"check_past", past_history_check},
+    {"repair", repairing_from_lua},
+    {"rebuild", rebuilding_from_lua},
+    {"review", rebuilding_review_from_lua},
+    {"failpoints", failpoints},
+    {"dismiss_doubts", dismiss_doubts},
+    {"log_as", log_as},
+    {"log", log_message},
+    {"stop", stop},
+    {"edit_state", state_command_edit},
+    {"export_state", state_command_export},
+    {"stored", stored},
+    {"is_running", is_running},
+    {"waiting_letters", waiting_letters_from_lua},
+    {"job_folder", waiting_letters_job_folder},
+    {NULL, NULL},
+};

@@ -31,7 +31,6 @@
  */
 #pragma once
 
-#include <lua.h>
+#include <lauxlib.h>
 
-/** Add the functions to the table on top of the stack. */
-void tools_register(lua_State *L);
+extern const luaL_Reg tools_functions[];

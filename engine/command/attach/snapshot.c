@@ -10,6 +10,7 @@
 #include "change/reload/trial.h"
 #include "command/attach/interrupt.h"
 #include "command/attach/state_rows.h"
+#include "command/outcome.h"
 #include "command/state_command.h"
 #include "job/epoch/edit_batch.h"
 #include "pipeline/flow/graph_order.h"
@@ -26,13 +27,6 @@ struct snapshot {
     struct data_folder data;
     struct identity_set members;
 };
-
-static int push_error(lua_State *L, const struct error *e)
-{
-    lua_pushnil(L);
-    lua_pushstring(L, e->message);
-    return 2;
-}
 
 static struct snapshot *check_snapshot(lua_State *L)
 {
@@ -103,7 +97,7 @@ static int write_file(lua_State *L, struct reading *r)
     rc = row_file_close(&r->file, rc == 0 ? supervise(r, &e) : rc, &e);
     interrupt_end(&before);
     if (rc != 0) {
-        return push_error(L, &e);
+        return outcome_push_failure(L, e.code, &e);
     }
     lua_newtable(L);
     values_set_number(L, "rows", (double)r->file.rows);
@@ -128,14 +122,14 @@ static int find_operator(lua_State *L)
     struct state_subject s;
     const struct identity *member = find_member(L, 2, &e);
     if (member == NULL) {
-        return push_error(L, &e);
+        return outcome_push_failure(L, e.code, &e);
     }
     int rc = state_subject_init(&s, check_snapshot(L)->data.store, member, &e);
     bool shows_rows = s.form->has_values || (s.form->shows_rows != NULL && s.form->shows_rows(&s));
     state_subject_deinit(&s);
     lua_pushstring(L, member->identity);
     lua_pushboolean(L, shows_rows);
-    return rc == 0 ? 2 : push_error(L, &e);
+    return rc == 0 ? 2 : outcome_push_failure(L, e.code, &e);
 }
 
 static int read_keys(struct reading *r, struct error *e)
@@ -153,7 +147,7 @@ static int write_keys(lua_State *L)
     struct error e = {0};
     struct reading r = {check_snapshot(L), read_keys, .member = find_member(L, 3, &e),
                         .keys.has_details = lua_toboolean(L, 4) != 0};
-    return r.member != NULL ? write_file(L, &r) : push_error(L, &e);
+    return r.member != NULL ? write_file(L, &r) : outcome_push_failure(L, e.code, &e);
 }
 
 /* --- the rows of a step --- */
@@ -168,7 +162,7 @@ static int push_script(lua_State *L)
     if (rc == 0 && values_push_msgpack(L, buffer_slice(&answer), NULL) != 0) {
         rc = error_set(&e, MILL_ECORRUPT, "the stored script is damaged");
     }
-    return rc == 0 ? 1 : push_error(L, &e);
+    return rc == 0 ? 1 : outcome_push_failure(L, e.code, &e);
 }
 
 static int node_of(lua_State *L)
@@ -281,14 +275,8 @@ static struct snapshot *push_snapshot(lua_State *L)
                                        {"node_of", node_of},       {"write_keys", write_keys},
                                        {"write_step", write_step}, {"close", close_snapshot},
                                        {"__gc", close_snapshot},   {NULL, NULL}};
-    struct snapshot *s = lua_newuserdata(L, sizeof *s);
+    struct snapshot *s = outcome_push_object(L, sizeof *s, SNAPSHOT, methods);
     *s = (struct snapshot){.folder.lock = -1, .data.lock = -1};
-    if (luaL_newmetatable(L, SNAPSHOT) != 0) {
-        luaL_register(L, NULL, methods);
-        lua_pushvalue(L, -1);
-        lua_setfield(L, -2, "__index");
-    }
-    lua_setmetatable(L, -2);
     return s;
 }
 
@@ -315,7 +303,7 @@ int snapshot_from_lua(lua_State *L)
     interrupt_end(&before);
     if (rc != 0) {
         release(s);
-        return push_error(L, &e);
+        return outcome_push_failure(L, e.code, &e);
     }
     lua_pushnumber(L, (double)s->data.last.number);
     return 2;

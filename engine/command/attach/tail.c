@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "change/fork/fork.h"
 #include "command/attach/interrupt.h"
+#include "command/outcome.h"
 #include "job/past/journal.h"
 #include "job/past/script.h"
 #include "pipeline/script/values.h"
@@ -244,7 +245,5 @@ int tail_from_lua(lua_State *L)
     if (t.shown_number > 0) {
         error_prefix(&e, "the rows end at batch %" PRIu64 ": ", t.shown_number);
     }
-    lua_pushnil(L);
-    lua_pushstring(L, e.message);
-    return 2;
+    return outcome_push_failure(L, rc, &e);
 }

@@ -14,7 +14,7 @@ static lua_State *open_state(void)
     lua_State *L = luaL_newstate();
     luaL_openlibs(L);
     lua_newtable(L);
-    prompt_register(L);
+    luaL_register(L, NULL, prompt_functions);
     lua_setglobal(L, "engine");
     return L;
 }

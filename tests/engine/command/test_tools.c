@@ -15,7 +15,7 @@ static lua_State *open_state(void)
     lua_State *L = luaL_newstate();
     luaL_openlibs(L);
     lua_newtable(L);
-    tools_register(L);
+    luaL_register(L, NULL, tools_functions);
     lua_setglobal(L, "engine");
     return L;
 }
