@@ -59,7 +59,7 @@ static int claim_store(const struct data_folder *data, const char *id, struct er
                          data->path);
     }
     OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, meta_key(META_CLUSTER), (struct slice){id, strlen(id)});
+    meta_put(batch, meta_key(META_CLUSTER), slice_of(id));
     return store_write(data->store, batch, true, e);
 }
 

@@ -87,10 +87,9 @@ static int deliver(struct control_topic *c, const struct outgoing *pending, stru
     const struct kafka_producer_spec spec = {c->share->label, &c->share->settings,
                                              .is_stopped = &c->is_stopped, .defaults = defaults};
     struct kafka_message m = {.value = {pending->bytes, pending->size}};
-    struct slice topic = {c->topic, strlen(c->topic)};
     struct kafka_producer *p = NULL;
     int rc = kafka_producer_open(&p, &spec, e);
-    rc = rc == 0 ? kafka_producer_topic(p, topic, &m.topic, e) : rc;
+    rc = rc == 0 ? kafka_producer_topic(p, slice_of(c->topic), &m.topic, e) : rc;
     rc = rc == 0 ? kafka_producer_send(p, &m, e) : rc;
     rc = rc == 0 ? kafka_producer_flush(p, e) : rc;
     kafka_producer_close(p);

@@ -11,7 +11,7 @@
 int owners_find_changelog(struct kafka_producer *p, const char *name, rd_kafka_topic_t **topic,
                           struct error *e)
 {
-    int rc = kafka_producer_topic(p, (struct slice){name, strlen(name)}, topic, e);
+    int rc = kafka_producer_topic(p, slice_of(name), topic, e);
     return rc == MILL_EREJECTED ? error_set(e, MILL_EDOWN, "cannot find the topic %s", name) : rc;
 }
 

@@ -30,8 +30,7 @@ void roster_put(const struct changelogs *all, uint32_t shard, struct store_batch
 {
     OWNED_BUFFER value = {.max = SIZE_MAX};
     for (const struct changelog *log = all->items; log < all->items + all->count; log++) {
-        add_entry(&value, (struct slice){log->topic, strlen(log->topic)},
-                  log->replicas[shard].lineage);
+        add_entry(&value, slice_of(log->topic), log->replicas[shard].lineage);
     }
     shard_note_put(batch, shard, ROSTER_NOTE, buffer_slice(&value));
 }

@@ -81,8 +81,7 @@ static int check_outputs(const struct job *job, struct error *e)
         const struct graph_output *o = &job->graph->outputs[i];
         const char *name = settings_text(&o->settings, "topic");
         rd_kafka_topic_t *topic = NULL;
-        if (name != NULL &&
-            kafka_producer_topic(p, (struct slice){name, strlen(name)}, &topic, e)) {
+        if (name != NULL && kafka_producer_topic(p, slice_of(name), &topic, e)) {
             rc = error_prefix(e, "%s: ", o->label);
         }
     }

@@ -46,7 +46,7 @@ static void on_progress(void *context, struct slice text)
 /* Return what answers a method where no job runs. NULL: only a running job can answer. */
 static job_request_reader find_reader(const char *method)
 {
-    const struct question_ops *q = question_find((struct slice){method, strlen(method)});
+    const struct question_ops *q = question_find(slice_of(method));
     return strcmp(method, "history") == 0 ? history_answer
            : strcmp(method, "state") == 0 ? inspect_state_stored
            : q != NULL                    ? q->answer_stored

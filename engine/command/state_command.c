@@ -186,8 +186,7 @@ static int write_lines(void *context, struct slice lines, struct error *e)
             return errno == EPIPE ? error_set(e, MILL_EPIPE, "%s", error_text(MILL_EPIPE))
                                   : error_set_system(e, errno, "cannot write %s", t->path);
         }
-        lines.data += done > 0 ? done : 0;
-        lines.size -= done > 0 ? (size_t)done : 0;
+        lines = slice_after(lines, done > 0 ? (size_t)done : 0);
     }
     return 0;
 }

@@ -179,7 +179,7 @@ int forked_main(const struct embedded_module *modules)
     int rc = serve(&f, &e);
     if (rc != 0) {
         struct wire_head head = {.kind = WIRE_ERROR, .count = (uint64_t)-rc};
-        (void)forked_send(&f.out, head, (struct slice){e.message, strlen(e.message)}, NULL);
+        (void)forked_send(&f.out, head, slice_of(e.message), NULL);
         (void)forked_flush(&f.out, NULL);
     }
     return rc == 0 ? 0 : 1;

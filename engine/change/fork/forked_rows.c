@@ -25,7 +25,7 @@ static void add_notes(struct forked_out *out)
     for (uint32_t i = 0; i < out->notes.count; i++) {
         const char *text = out->notes.items[i];
         wire_add(&out->waiting, (struct wire_head){.kind = FORK_NOTE, .batch = out->batch},
-                 (struct slice){text, strlen(text)});
+                 slice_of(text));
     }
     texts_clear(&out->notes);
 }

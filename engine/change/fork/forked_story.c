@@ -45,8 +45,7 @@ static int send_state(struct forked_story *s, struct forked_out *out, const stru
     struct state_entry entry;
     int rc = state_view_find(view, story_log_key(key), &entry, e);
     struct slice now = rc == 1 ? entry.value : (struct slice){NULL, 0};
-    if (rc >= 0 &&
-        (now.size != told->size || (now.size > 0 && memcmp(now.data, told->data, now.size) != 0))) {
+    if (rc >= 0 && !slice_equal(now, buffer_slice(told))) {
         OWNED_BUFFER b = {.max = STORY_EVENT_BYTES_MAX};
         story_event_begin(&b, s->has_begun ? "state" : "start",
                           graph_json_label(&g->operators[g->stages[member->index].operator_id]),

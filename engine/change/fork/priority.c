@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/disk.h"
 #include "base/log.h"
 #include "base/machine/environment.h"
@@ -51,9 +52,7 @@ static int64_t share_ms(void)
 
 static int64_t read_ms(clockid_t clock)
 {
-    struct timespec t = {0, 0};
-    (void)clock_gettime(clock, &t);
-    return t.tv_sec * 1000 + t.tv_nsec / 1000000;
+    return clock_system_ns(clock) / 1000000;
 }
 
 static int64_t used_ms(void)

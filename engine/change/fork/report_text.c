@@ -61,7 +61,7 @@ static void widen(struct report *r, const char *name)
 static int begin_line(struct report *r, const char *name, bool differs, struct error *e)
 {
     size_t width = mill_utf8_width(name, strlen(name));
-    add_outside(r, (struct slice){name, strlen(name)}, false);
+    add_outside(r, slice_of(name), false);
     int rc = report_flush(r, differs ? BOLD : 0, e);
     size_t blanks = COLUMN_GAP + (width < r->name_width ? r->name_width - width : 0);
     (void)!buffer_printf(&r->text, "%*s", (int)blanks, "");
@@ -236,7 +236,7 @@ int report_write_text(struct report *r, struct error *e)
     }
     for (uint32_t i = 0; i < x->notes.count && rc == 0; i++) {
         json_add_text(&r->text, "note: ");
-        add_outside(r, (struct slice){x->notes.items[i], strlen(x->notes.items[i])}, false);
+        add_outside(r, slice_of(x->notes.items[i]), false);
         rc = end_line(r, 0, e);
     }
     return rc;

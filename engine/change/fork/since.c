@@ -59,8 +59,8 @@ static bool read_time(const char *text, int64_t *ms)
             return true;
         }
     }
-    return strchr(text, ':') != NULL && timestamp_read((struct slice){text, strlen(text)},
-                                                       &(struct mill_time_form){0}, ms) == NULL;
+    return strchr(text, ':') != NULL &&
+           timestamp_read(slice_of(text), &(struct mill_time_form){0}, ms) == NULL;
 }
 
 static bool read_batch(const char *text, int64_t *number)

@@ -90,7 +90,7 @@ static void add_choice(struct timeline *t, const struct past_batch *b, struct sl
     size_t size = strlen(text);
     if (size + 1 < bytes.size) {
         text[size] = ' ';
-        add_event(t, b, "choice", (struct slice){text, strlen(text)});
+        add_event(t, b, "choice", slice_of(text));
     }
 }
 
@@ -122,8 +122,7 @@ static void add_events(struct timeline *t, const struct past_batch *b)
         } else if (kind != NULL && (said & 1u << s.kind) == 0) {
             OWNED char *plain = describe(b, &s);
             struct slice remark = past_find(b, PAST_REMARK, s.kind);
-            add_event(t, b, kind,
-                      remark.data != NULL ? remark : (struct slice){plain, strlen(plain)});
+            add_event(t, b, kind, remark.data != NULL ? remark : slice_of(plain));
             said |= 1u << s.kind;
         }
     }

@@ -116,8 +116,7 @@ int dispatch_send(struct dispatch *d, struct rows_reader *rows, struct kafka_pro
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         buffer_init(&s.rows[shard], SIZE_MAX);
     }
-    struct slice topic = {d->route->topic, strlen(d->route->topic)};
-    int rc = kafka_producer_topic(producer, topic, &s.topic, e);
+    int rc = kafka_producer_topic(producer, slice_of(d->route->topic), &s.topic, e);
     if (rc == MILL_EREJECTED) { /* a broker may lag; the next assignment asks the controller */
         rc = e->code = MILL_EDOWN;
     }

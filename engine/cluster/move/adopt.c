@@ -172,7 +172,7 @@ static int copy_states(struct filler *f, struct error *e)
 static int claim_store(const struct mover *m, struct error *e)
 {
     OWNED_BATCH *batch = store_batch_create();
-    meta_put(batch, meta_key(META_CLUSTER), (struct slice){id_of(m), strlen(id_of(m))});
+    meta_put(batch, meta_key(META_CLUSTER), slice_of(id_of(m)));
     for (uint32_t i = 1; i < m->logs->count; i++) {
         FOR_EACH_SHARD (shard, SHARDS_ALL) {
             replica_save(&m->logs->items[i].replicas[shard], batch);

@@ -17,9 +17,7 @@ int filler_open(struct filler *f, const struct mover *m, struct error *e)
     const struct group g = {&m->share, m->logs->items[0].topic, .admin = m->admin};
     int rc = owners_fence(&g, m->share.instance, assignment_producer_spec(a), &a->producer, e);
     for (uint32_t i = 0; i < a->logs->count && rc == 0; i++) {
-        const char *name = a->logs->items[i].topic;
-        rc =
-            kafka_producer_topic(a->producer, (struct slice){name, strlen(name)}, &a->topics[i], e);
+        rc = kafka_producer_topic(a->producer, slice_of(a->logs->items[i].topic), &a->topics[i], e);
     }
     return rc;
 }

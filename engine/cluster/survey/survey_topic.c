@@ -113,10 +113,9 @@ static int deliver(struct survey_topic *t, const struct work *w, struct error *e
     };
     const struct kafka_producer_spec spec = {t->share->label, &t->share->settings,
                                              .is_stopped = &t->is_stopped, .defaults = defaults};
-    struct slice topic = {t->topic, strlen(t->topic)};
     struct kafka_message m = {.partition = 0};
     int rc = t->producer == NULL ? kafka_producer_open(&t->producer, &spec, e) : 0;
-    rc = rc == 0 ? kafka_producer_topic(t->producer, topic, &m.topic, e) : rc;
+    rc = rc == 0 ? kafka_producer_topic(t->producer, slice_of(t->topic), &m.topic, e) : rc;
     for (uint32_t i = 0; i < w->count && rc == 0; i++) {
         m.value = buffer_slice(&w->outgoing[i]);
         rc = kafka_producer_send(t->producer, &m, e);

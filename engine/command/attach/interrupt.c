@@ -48,7 +48,7 @@ void interrupt_show_progress(const char *work, int percent)
         int figure = percent < 0 ? (int)((now_us - begin_us) / 1000000) : percent;
         OWNED char *line =
             text_format("%s: %d %s  (Ctrl-C stops)", work, figure, percent < 0 ? "s" : "%");
-        comparing_show((struct slice){line, strlen(line)});
+        comparing_show(slice_of(line));
         progress_due_us = now_us + PROGRESS_US;
     }
 }

@@ -70,7 +70,7 @@ void script_link_commit_into(const struct source_text *s, bool is_adopted,
 {
     OWNED char *path = linked_path(s);
     if (path != NULL) {
-        meta_put(batch, meta_key(META_GIVEN_PATH), (struct slice){path, strlen(path)});
+        meta_put(batch, meta_key(META_GIVEN_PATH), slice_of(path));
     } else if (is_adopted) {
         meta_remove(batch, meta_key(META_GIVEN_PATH));
     }

@@ -10,7 +10,6 @@
 #include "change/reload/trial.h"
 #include "job/epoch/rejects_pack.h"
 #include "pipeline/data/pack.h"
-#include "pipeline/script/values.h"
 #include "runtime/control/counted.h"
 #include "runtime/run/background.h"
 
@@ -51,9 +50,7 @@ static void take_rows(void *context, uint32_t output, struct slice rows)
             s->packed++;
         }
         s->count++;
-        size += end != NULL;
-        rows.data += size;
-        rows.size -= size;
+        rows = slice_after(rows, size + (end != NULL));
     }
 }
 
@@ -245,15 +242,12 @@ void inspect_steps_begin(struct runner *r, struct slice request, inspect_steps_f
     candidate_take_records(&x->candidate, r);
     int rc = candidate_open(&x->candidate, &x->options, &e);
     rc = rc == 0 ? take_record(x, request, &e) : rc;
-    if (rc == 0 && values_push_msgpack(x->candidate.lua.L, request, NULL) != 0) {
-        rc = error_set(&e, MILL_EINVAL, "the request is not a map");
-    }
+    rc = rc == 0 ? candidate_push_request(&x->candidate, request, x->options.source, &e) : rc;
     if (rc != 0) {
         candidate_give_records(&x->candidate, r);
         done(context, NULL, &e);
         destroy(x);
         return;
     }
-    source_text_push(x->candidate.lua.L, x->options.source);
     background_run(&r->loop.uv, on_work, on_done, x);
 }

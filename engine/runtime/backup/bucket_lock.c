@@ -40,7 +40,7 @@ static int write_lock(struct bucket_lock *l, struct error *e)
         .key = l->key, .if_absent = is_new, .if_match = is_new ? NULL : seen.etag};
     l->written_ms = since_boot_ms();
     OWNED char *text = text_format("%s%" PRId64 "\n", l->holder, l->written_ms);
-    int rc = bucket_put(l->bucket, &write, (struct slice){text, strlen(text)}, &l->object, e);
+    int rc = bucket_put(l->bucket, &write, slice_of(text), &l->object, e);
     l->is_held = rc == 0;
     return rc;
 }
@@ -113,7 +113,7 @@ void bucket_lock_release(struct bucket_lock *l)
 {
     if (l->is_held) {
         const struct s3_write write = {.key = l->key, .if_match = l->object.etag};
-        (void)s3_put(l->bucket->client, &write, (struct slice){FREE, strlen(FREE)}, NULL, NULL);
+        (void)s3_put(l->bucket->client, &write, slice_of(FREE), NULL, NULL);
     }
     memory_free(l->key);
     memory_free(l->holder);

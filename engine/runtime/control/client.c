@@ -128,22 +128,14 @@ static int receive(struct asking *a)
     }
 }
 
-static void drop_taken(struct control_client *c)
-{
-    if (c->taken > 0) {
-        c->in.size -= c->taken;
-        memmove(c->in.data, c->in.data + c->taken, c->in.size);
-        c->taken = 0;
-    }
-}
-
 /* @param map  out: of the next frame */
 static int next_frame(struct asking *a, struct slice *map)
 {
     struct control_client *c = a->client;
     struct control_frame frame;
     int rc = 0;
-    drop_taken(c);
+    buffer_drop(&c->in, c->taken);
+    c->taken = 0;
     while (rc == 0) {
         rc = control_frame_find(buffer_slice(&c->in), LIMIT_CONTROL_ANSWER_BYTES, &frame);
         if (rc == 0 && (rc = receive(a)) != 0) {

@@ -43,20 +43,6 @@ static struct {
 /* Takes no memory until it is used. What waits moves to the front when it reaches the end. */
 static char bytes[2 * QUEUE_BYTES + RESERVE_BYTES + NOTE_BYTES];
 
-static uint64_t count_lines(struct slice text)
-{
-    uint64_t count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        count += text.data[i] == '\n';
-    }
-    return count;
-}
-
-static struct slice after(struct slice text, size_t count)
-{
-    return (struct slice){text.data + count, text.size - count};
-}
-
 /* --- the descriptor --- */
 
 /* @param us  negative: for ever */
@@ -97,12 +83,12 @@ static size_t write_now(struct slice text)
 {
     size_t at = 0;
     while (at < text.size) {
-        ssize_t n = write_once(after(text, at));
+        ssize_t n = write_once(slice_after(text, at));
         if (n < 0 && errno == EAGAIN && queue.has_reader) {
             break;
         }
         if (n < 0 && errno != EINTR) {
-            queue.lost += count_lines(after(text, at));
+            queue.lost += slice_count(slice_after(text, at), '\n');
             return text.size;
         }
         at += n > 0 ? (size_t)n : 0;
@@ -193,7 +179,7 @@ static struct slice enqueue(struct slice text)
         size_t size = text.size < STEP_BYTES ? text.size : STEP_BYTES;
         if (queue.size + size <= QUEUE_BYTES || make_room()) {
             append((struct slice){text.data, size});
-            text = after(text, size);
+            text = slice_after(text, size);
         } else {
             queue.is_losing = true;
             end_line();
@@ -209,13 +195,13 @@ void log_queue_write(struct slice text, bool is_urgent)
         pass_on();
     }
     if (queue.size == 0) {
-        text = after(text, write_now(text));
+        text = slice_after(text, write_now(text));
     }
     text = enqueue(text);
     if (is_urgent && text.size > 0 && queue.size + text.size <= QUEUE_BYTES + RESERVE_BYTES) {
         append(text);
     } else {
-        uint64_t count = count_lines(text);
+        uint64_t count = slice_count(text, '\n');
         queue.unsaid += count;
         queue.lost += count;
     }

@@ -84,17 +84,15 @@ int standard_output_write(struct publisher *publisher, const void *bytes, size_t
     OWNED_BUFFER room = {.max = SIZE_MAX / 2};
     struct slice text =
         terminal_text(STDOUT_FILENO, &shared.controls, (struct slice){bytes, size}, &room);
-    const char *at = text.data;
-    size = text.size;
-    size_t size_max = is_file() ? size : PIPE_BUF;
+    size_t size_max = is_file() ? text.size : PIPE_BUF;
     int rc = wait_for_turn(publisher, e);
     log_make_way();
-    while (rc == 0 && size > 0) {
+    while (rc == 0 && text.size > 0) {
         rc = wait_for_reader(publisher, e);
         if (rc != 0) {
             break;
         }
-        ssize_t n = write(STDOUT_FILENO, at, size < size_max ? size : size_max);
+        ssize_t n = write(STDOUT_FILENO, text.data, text.size < size_max ? text.size : size_max);
         if (n < 0 && errno == EINTR) {
             continue;
         }
@@ -102,8 +100,7 @@ int standard_output_write(struct publisher *publisher, const void *bytes, size_t
             int code = errno == EPIPE ? MILL_EPIPE : MILL_EIO;
             return error_set(e, code, "cannot write to standard output: %s", strerror(errno));
         }
-        at += n;
-        size -= (size_t)n;
+        text = slice_after(text, (size_t)n);
     }
     return rc;
 }

@@ -75,7 +75,7 @@ void retry_record(const struct retry *r, struct job *job, struct past_batch *b)
     OWNED char *remark = describe(r);
     bytes_put_u64(name, past_put_blob(job->data->past, b, buffer_slice(&r->text)));
     past_add(b, PAST_RETRY, 0, (struct slice){name, sizeof name});
-    past_add(b, PAST_REMARK, PAST_RETRY, (struct slice){remark, strlen(remark)});
+    past_add(b, PAST_REMARK, PAST_RETRY, slice_of(remark));
 }
 
 void retry_commit_into(const struct retry *r, struct store_batch *batch)

@@ -203,13 +203,6 @@ static bool judge(struct stall_look look, bool hung)
     return false;
 }
 
-static int64_t processor_time_us(void)
-{
-    struct timespec t = {0};
-    clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
-    return t.tv_sec * SECOND_US + t.tv_nsec / 1000;
-}
-
 static void sleep_until(int64_t at_us)
 {
     struct pollfd wake = {.fd = service.wake_fd, .events = POLLIN};
@@ -224,7 +217,7 @@ static void sleep_until(int64_t at_us)
 static void *watch(void *nothing)
 {
     int64_t looked_us = clock_elapsed_us();
-    int64_t used_us = processor_time_us();
+    int64_t used_us = clock_system_ns(CLOCK_PROCESS_CPUTIME_ID) / 1000;
     int64_t hung_us = 0;
     for (;;) {
         sleep_until(looked_us + service.period_us);
@@ -239,7 +232,8 @@ static void *watch(void *nothing)
         pass_hangup();
         if (now_us - looked_us >= service.period_us) {
             struct stall_look look = {.passed_us = now_us - looked_us,
-                                      .used_us = processor_time_us() - used_us,
+                                      .used_us = clock_system_ns(CLOCK_PROCESS_CPUTIME_ID) / 1000 -
+                                                 used_us,
                                       .period_us = service.period_us};
             looked_us += look.passed_us;
             used_us += look.used_us;
