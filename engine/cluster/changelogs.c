@@ -44,7 +44,7 @@ static bool may_be_lost(const struct job *job, const struct identity *state)
            identity_named(&o->basis.catalog->members, IDENTITY_STATE, state->identity) == NULL;
 }
 
-int changelogs_create(const struct job *job, struct changelogs **result, struct error *e)
+struct changelogs *changelogs_create(const struct job *job)
 {
     const char *prefix = job->options.share->prefix;
     uint32_t stages = job->graph->stage_count;
@@ -59,9 +59,7 @@ int changelogs_create(const struct job *job, struct changelogs **result, struct 
             all->items[all->count - 1].may_be_lost = may_be_lost(job, state);
         }
     }
-    (void)e;
-    *result = all;
-    return 0;
+    return all;
 }
 
 void changelogs_destroy(struct changelogs *all)

@@ -41,7 +41,7 @@ struct changelogs {
  * @param result  out: owned by the caller
  * @return 0
  */
-int changelogs_create(const struct job *job, struct changelogs **result, struct error *e);
+struct changelogs *changelogs_create(const struct job *job);
 /** @param all  may be NULL */
 void changelogs_destroy(struct changelogs *all);
 

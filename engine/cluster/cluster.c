@@ -158,18 +158,6 @@ void cluster_close(struct cluster *c)
 
 /* --- assignments --- */
 
-static int ask_for_assignment(struct cluster *c, struct driver *d, struct error *e)
-{
-    struct changelogs *logs = NULL;
-    d->assignment = ++c->asked;
-    int rc = changelogs_create(d->job, &logs, e);
-    if (rc == 0) {
-        c->committer.assignment = NULL;
-        rebalancer_ask(c->rebalancer, logs);
-    }
-    return rc;
-}
-
 static void take_shards(struct share *share, const struct assignment *a)
 {
     share->shards = a->shards;
@@ -202,10 +190,13 @@ int cluster_poll(struct cluster *c, struct driver *d, struct error *e)
     bool is_over = *assignment != NULL &&
                    ((*assignment)->is_broken || rebalancer_must_reassign(c->rebalancer) ||
                     kafka_exchange_has_gap(d->commit.exchange));
-    int rc = is_over || d->assignment == 0 || d->assignment != c->asked
-                 ? ask_for_assignment(c, d, e)
-                 : 0;
-    if (rc == 0 && *assignment == NULL) {
+    if (is_over || d->assignment == 0 || d->assignment != c->asked) {
+        d->assignment = ++c->asked;
+        *assignment = NULL;
+        rebalancer_ask(c->rebalancer, changelogs_create(d->job));
+    }
+    int rc = 0;
+    if (*assignment == NULL) {
         rc = rebalancer_take(c->rebalancer, assignment, e);
         rc = *assignment != NULL ? begin_assignment(c, d, e) : rc;
     }

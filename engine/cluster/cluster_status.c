@@ -6,14 +6,14 @@
 
 #define PARTITION_LIST_MS 5000
 
-int cluster_status_init(struct cluster_status *c, const struct job *job, struct error *e)
+void cluster_status_init(struct cluster_status *c, const struct job *job)
 {
     *c = (struct cluster_status){job->options.share, .source_count = job->graph->source_count};
     arena_init(&c->arena);
     for (uint32_t i = 0; i < c->source_count; i++) {
         c->sources[i] = settings_copy(&job->graph->sources[i].settings, &c->arena);
     }
-    return changelogs_create(job, &c->logs, e);
+    c->logs = changelogs_create(job);
 }
 
 void cluster_status_deinit(struct cluster_status *c)

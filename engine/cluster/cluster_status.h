@@ -39,7 +39,7 @@ struct cluster_status {
  * cluster_status_deinit.
  * @return as changelogs_create
  */
-int cluster_status_init(struct cluster_status *c, const struct job *job, struct error *e);
+void cluster_status_init(struct cluster_status *c, const struct job *job);
 void cluster_status_deinit(struct cluster_status *c);
 
 /** Ask the brokers; this blocks. @return as kafka_wait_end and partition_list_take */

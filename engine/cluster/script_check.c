@@ -108,10 +108,9 @@ static int check_unused(const struct admin *admin, const char *topic, struct err
 
 static int check_changelogs(const struct job *job, struct error *e)
 {
-    struct changelogs *logs = NULL;
+    struct changelogs *logs = changelogs_create(job);
     struct admin admin;
     int rc = admin_open(&admin, job->options.share, e);
-    rc = rc == 0 ? changelogs_create(job, &logs, e) : rc;
     for (uint32_t i = 1; rc == 0 && i < logs->count; i++) {
         const struct identity *state =
             identity_find(&job->identities, IDENTITY_STATE, logs->items[i].stage);

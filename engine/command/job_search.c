@@ -48,7 +48,7 @@ static int look_at(lua_State *L)
     if (!owner_find(data, &uid) || !(is_closed || has_job(data))) {
         return 0;
     }
-    bool was_acting = owner_current(NULL, NULL);
+    bool was_acting = owner_current(NULL);
     if (was_acting || owner_act(data, NULL) == 0) {
         lock_file_read(data, &lock);
     }
@@ -124,7 +124,7 @@ static int act_as_owner(lua_State *L)
         return outcome_push_failure(L, e.code, &e);
     }
     lua_pushboolean(L, false);
-    if (owner_current(&uid, NULL)) {
+    if (owner_current(&uid)) {
         const char *temporary = getenv("TMPDIR");
         if (temporary != NULL && access(temporary, W_OK | X_OK) != 0) {
             (void)unsetenv("TMPDIR"); /* it is root's own */

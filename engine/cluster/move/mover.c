@@ -74,10 +74,10 @@ int mover_take(struct mover *m, struct data_folder *data, struct error *e)
     m->logs = NULL;
     job_init(&m->job, data, &m->options);
     int rc = compare_with_store(&m->job, e);
-    rc = rc == 0 ? changelogs_create(&m->job, &m->logs, e) : rc;
     if (rc != 0) {
         return rc;
     }
+    m->logs = changelogs_create(&m->job);
     int64_t since_us = clock_elapsed_us();
     do {
         rc = changelogs_create_topics(m->logs, &m->admin, &m->share, e);

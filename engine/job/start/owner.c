@@ -172,13 +172,10 @@ void owner_stay(void)
     }
 }
 
-bool owner_current(uid_t *uid, gid_t *gid)
+bool owner_current(uid_t *uid)
 {
     if (now.is_acting && uid != NULL) {
         *uid = now.owner.uid;
-    }
-    if (now.is_acting && gid != NULL) {
-        *gid = now.owner.gid;
     }
     return now.is_acting;
 }

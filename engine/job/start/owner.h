@@ -37,8 +37,8 @@ int owner_act(const char *data, struct error *e);
 void owner_leave(void);
 /** Give up the ability to become root again, before a script runs. */
 void owner_stay(void);
-/** Whether root acts as another user. @param uid, gid out: as whom; may be NULL */
-bool owner_current(uid_t *uid, gid_t *gid);
+/** Whether root acts as another user. @param uid  out: as whom; may be NULL */
+bool owner_current(uid_t *uid);
 
 /**
  * Take root's rights for a path that root has named, unless the owner could make the path lead

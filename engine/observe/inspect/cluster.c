@@ -18,7 +18,7 @@ struct inspection {
 static void on_work(void *context)
 {
     struct inspection *x = context;
-    x->rc = x->rc == 0 ? cluster_status_take(&x->cluster_status, &x->error) : x->rc;
+    x->rc = cluster_status_take(&x->cluster_status, &x->error);
 }
 
 static void on_taken(void *context)
@@ -52,7 +52,7 @@ void inspect_cluster_begin(struct runner *r,
     } else {
         struct inspection *x = memory_alloc(sizeof *x);
         *x = (struct inspection){.runner = r, .done = done, .context = context};
-        x->rc = cluster_status_init(&x->cluster_status, &r->now->job, &x->error);
+        cluster_status_init(&x->cluster_status, &r->now->job);
         r->cluster_status_count++;
         background_run(&r->loop.uv, on_work, on_taken, x);
     }

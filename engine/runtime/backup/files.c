@@ -23,7 +23,7 @@
  * even its own files. */
 void files_reach(const char *path)
 {
-    if (!owner_current(NULL, NULL)) {
+    if (!owner_current(NULL)) {
         return;
     }
     for (const char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -40,18 +40,16 @@ void files_reach(const char *path)
 struct listing {
     const char *top;
     const char *folder; /* relative to `top`; NULL: `top` itself */
-    bool has_past;
     struct contents *contents;
     struct error *e;
 };
 
-static bool is_listed(const struct listing *l, const char *name)
+/* @param name  in the data directory itself */
+static bool is_listed(const char *name)
 {
-    static const char *const own[] = {BACKUP_CONTENTS, BACKUP_UNFINISHED, RESTORED_FILE, "spill"};
-    if (l->folder != NULL) {
-        return strcmp(l->folder, "past") != 0 || strcmp(name, "forks") != 0;
-    }
-    bool is_wanted = restore_swap_is_data(name) && (l->has_past || strcmp(name, "past") != 0);
+    static const char *const own[] = {BACKUP_CONTENTS, BACKUP_UNFINISHED, RESTORED_FILE, "spill",
+                                      "past"};
+    bool is_wanted = restore_swap_is_data(name);
     for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
         is_wanted = is_wanted && strcmp(name, own[i]) != 0;
     }
@@ -65,7 +63,7 @@ static int list_one(void *context, const char *name)
     struct stat s;
     OWNED char *path = l.folder == NULL ? memory_text(name) : text_path(l.folder, name);
     OWNED char *whole = text_path(l.top, path);
-    if (!is_listed(&l, name)) {
+    if (l.folder == NULL && !is_listed(name)) {
         return 0;
     }
     if (stat(whole, &s) != 0) {
@@ -83,9 +81,9 @@ static int list_one(void *context, const char *name)
     return disk_list(&disk_real, whole, list_one, &l, l.e);
 }
 
-int files_list(const char *folder, bool has_past, struct contents *c, struct error *e)
+int files_list(const char *folder, struct contents *c, struct error *e)
 {
-    struct listing l = {folder, NULL, has_past, c, e};
+    struct listing l = {folder, NULL, c, e};
     int rc = disk_list(&disk_real, folder, list_one, &l, e);
     contents_sort(c);
     return rc;

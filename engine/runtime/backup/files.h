@@ -15,8 +15,8 @@
 void files_reach(const char *path);
 
 /** Add the job's data in a data directory, with sizes. Symbolic links are followed.
- *  @param has_past  also what a backup leaves out  @return 0, MILL_ENOENT, MILL_EIO */
-int files_list(const char *folder, bool has_past, struct contents *c, struct error *e);
+ *  past/ is left out. @return 0, MILL_ENOENT, MILL_EIO */
+int files_list(const char *folder, struct contents *c, struct error *e);
 
 /** Read a file. @param entry  gets its size and checksum  @return also MILL_ESTOPPED */
 int files_sum(const char *folder, struct contents_entry *entry, struct progress *p,

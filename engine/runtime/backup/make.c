@@ -69,7 +69,7 @@ static int copy_links(struct making *m, struct error *e)
     files_reach(mark);
     int rc = disk_replace(&disk_real, mark, "", 0, e);
     owner_return();
-    rc = rc == 0 ? files_list(m->links.folder, false, &m->contents, e) : rc;
+    rc = rc == 0 ? files_list(m->links.folder, &m->contents, e) : rc;
     rc = rc == 0 ? files_copy(&copy, &m->contents, e) : rc;
     rc = rc == 0 ? backup_clear(&m->links, e) : rc;
     m->made->shared_bytes = copy.shared_bytes;
@@ -141,7 +141,7 @@ static int check_apart(const struct making *m, struct error *e)
 static int sum_moved(struct making *m, struct error *e)
 {
     struct contents *c = &m->contents;
-    int rc = files_list(m->place, false, c, e);
+    int rc = files_list(m->place, c, e);
     progress_begin(m->o->progress, "reading", contents_bytes(c));
     for (uint32_t i = 0; i < c->count && rc == 0; i++) {
         struct stat s;
@@ -162,7 +162,7 @@ static int fill_place(struct making *m, struct error *e)
     int rc = make_private(m->place, e);
     owner_return();
     if (rc == 0) {
-        rc = owner_current(NULL, NULL) ? 1 : backup_move(&m->links, m->place, e);
+        rc = owner_current(NULL) ? 1 : backup_move(&m->links, m->place, e);
     }
     rc = rc == 1 ? copy_links(m, e) : rc == 0 ? sum_moved(m, e) : rc;
     return rc == 0 ? verify(m, e) : rc;
@@ -346,7 +346,7 @@ static int make_in_bucket(struct making *m, struct error *e)
 {
     const struct make_options *o = m->o;
     int rc = begin_in_series(m, e);
-    rc = rc == 0 ? files_list(m->links.folder, false, &m->contents, e) : rc;
+    rc = rc == 0 ? files_list(m->links.folder, &m->contents, e) : rc;
     if (rc == 0 && o->verifies) {
         rc = checkup_links(m->links.folder, &m->made->findings, o->progress, e);
     }

@@ -98,8 +98,7 @@ static int read_backup(const struct restore_options *o, struct contents *c, stru
     if (f->damaged > 0) {
         return error_set(e, MILL_ECORRUPT, "%s is damaged, so nothing is restored", o->backup);
     }
-    return f->has_contents ? files_read_contents(o->backup, c, e)
-                           : files_list(o->backup, false, c, e);
+    return f->has_contents ? files_read_contents(o->backup, c, e) : files_list(o->backup, c, e);
 }
 
 static int fetch(const struct restore_options *o, const char *to, struct findings *f,

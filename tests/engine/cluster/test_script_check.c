@@ -29,7 +29,8 @@ static void a_new_state_needs_an_empty_changelog(void **state)
                                         "function() end):to_stdout()");
     struct changelogs *logs = NULL;
     struct error e;
-    assert_int_equal(changelogs_create(job, &logs, &e), 0);
+    logs = changelogs_create(job);
+    assert_non_null(logs);
     mock.topic_create(w->kafka->cluster, logs->items[1].topic, 1, 1);
     assert_int_equal(script_check_topics(job, &e), 0);
     kafka_world_send(w->kafka, logs->items[1].topic, 0, "change");
