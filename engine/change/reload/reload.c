@@ -81,13 +81,11 @@ static void destroy(void *owner)
 /* Destroy a reload whose script does not take over. */
 static void drop(struct reload *x)
 {
-    struct script_run *run = x->run;
-    if (run == NULL) {
+    if (x->run == NULL) {
         destroy(x);
-        return;
+    } else {
+        script_run_destroy(x->run); /* destroys the reload, too */
     }
-    script_run_close(run); /* destroys the reload, too */
-    memory_free(run);
 }
 
 static void begin(struct reload *x);
@@ -155,9 +153,14 @@ static void finish(struct reload *x, const struct error *e)
     }
 }
 
-/* As finish, for a refused script. The message also says if the previous script keeps running. */
-static void finish_refused(struct reload *x, const struct error *why)
+/* As finish. The message of a refusal also says if the previous script keeps running.
+ * @param why  NULL: the script was not refused */
+static void conclude(struct reload *x, const struct error *why)
 {
+    if (why == NULL) {
+        finish(x, NULL);
+        return;
+    }
     const struct ending *ending = &x->runner->ending;
     bool goes_on = !x->is_check && !x->is_accepted && !x->given.is_foreign &&
                    ending->end == RUNNER_RUNS && !ending->stop_wanted && !ending_has_fault(ending);
@@ -173,11 +176,7 @@ static void finish_refused(struct reload *x, const struct error *why)
 
 static void end(struct reload *x, const struct error *e)
 {
-    if (e == NULL) {
-        finish(x, NULL);
-    } else {
-        finish_refused(x, e);
-    }
+    conclude(x, e);
     drop(x);
 }
 
@@ -190,11 +189,7 @@ static void on_handed_over(void *context, const struct error *e)
     if (x->is_accepted) {
         agreement_swapped(x->runner->agreement, e);
     }
-    if (e == NULL) {
-        finish(x, NULL);
-    } else {
-        finish_refused(x, e);
-    }
+    conclude(x, e);
 }
 
 /* --- loading, on a thread of the pool --- */

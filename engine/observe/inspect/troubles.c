@@ -62,6 +62,14 @@ static struct trouble *add(struct troubles *t, enum trouble_kind kind, const cha
     return &t->items[t->count++];
 }
 
+static struct trouble *add_outage(struct troubles *t, enum trouble_kind kind, const char *label,
+                                  const struct outage *down)
+{
+    struct trouble *one = add(t, kind, label, memory_text(down->reason));
+    one->since_us = down->since_us;
+    return one;
+}
+
 static void find_unreadable(struct troubles *t, struct source *source, const char *label)
 {
     struct source_count c = {0};
@@ -83,9 +91,7 @@ static void find_sources(struct troubles *t, const struct job *job)
         const char *label = g->operators[g->sources[i].operator_id].label;
         find_unreadable(t, job->sources[i], label);
         if (source_find_outage(job->sources[i], &down)) {
-            struct trouble *one = add(t, TROUBLE_SOURCE_DOWN, label, memory_text(down.reason));
-            one->since_us = down.since_us;
-            one->hinders = true;
+            add_outage(t, TROUBLE_SOURCE_DOWN, label, &down)->hinders = true;
         }
     }
     for (uint32_t i = 0; i < g->side_count; i++) {
@@ -104,9 +110,7 @@ static void find_lookups(struct troubles *t, const struct driver *d)
         const struct stage_server *server = d->stages.servers[i];
         if (server != NULL && outage_read(&server->outage, &down)) {
             const char *label = g->operators[g->stages[i].operator_id].label;
-            struct trouble *one = add(t, TROUBLE_LOOKUP_DOWN, label, memory_text(down.reason));
-            one->since_us = down.since_us;
-            one->hinders = server->is_waiting;
+            add_outage(t, TROUBLE_LOOKUP_DOWN, label, &down)->hinders = server->is_waiting;
         }
     }
 }
@@ -376,14 +380,10 @@ static void find_cluster(struct troubles *t, const struct runner *r)
 {
     struct outage wait;
     if (cluster_find_wait(r->cluster, &wait)) {
-        struct trouble *one =
-            add(t, TROUBLE_CLUSTER_WAITING, "the instance", memory_text(wait.reason));
-        one->since_us = wait.since_us;
-        one->hinders = true;
+        add_outage(t, TROUBLE_CLUSTER_WAITING, "the instance", &wait)->hinders = true;
     }
     if (survey_find_refusal(r->survey, &wait)) {
-        add(t, TROUBLE_SURVEY_REFUSED, "the instance", memory_text(wait.reason))->since_us =
-            wait.since_us;
+        (void)add_outage(t, TROUBLE_SURVEY_REFUSED, "the instance", &wait);
     }
 }
 

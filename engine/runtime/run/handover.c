@@ -1,23 +1,13 @@
 #include "runtime/run/handover.h"
 
 #include "base/failpoint.h"
-#include "base/memory.h"
 #include "runtime/run/background.h"
 #include "runtime/run/rejects_print.h"
-
-static void destroy(void *script_run)
-{
-    struct script_run *s = script_run;
-    if (s != NULL) {
-        script_run_close(s);
-        memory_free(s);
-    }
-}
 
 /* A script's Lua states may be large, and epochs should not wait while they are freed. */
 static void destroy_in_background(struct handover *h, struct script_run *s)
 {
-    background_run(h->publishing->loop, destroy, NULL, s);
+    background_run(h->publishing->loop, script_run_destroy, NULL, s);
 }
 
 static void tell(struct handover *h, const struct error *e)
@@ -140,8 +130,8 @@ int handover_go_back(struct handover *h, struct error *e)
 void handover_close(struct handover *h, const struct error *e)
 {
     tell(h, e); /* first: closing the script also frees the callback's context */
-    destroy(h->next);
-    destroy(h->before);
+    script_run_destroy(h->next);
+    script_run_destroy(h->before);
     h->next = NULL;
     h->before = NULL;
 }

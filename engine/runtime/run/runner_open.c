@@ -105,6 +105,10 @@ static void on_tick(uv_timer_t *timer)
  * the caller writes to the store. */
 static void end_background_work(struct runner *r)
 {
+    if (r->ending.end == RUNNER_RUNS) { /* between two steps, or before the first epoch */
+        r->ending.end = RUNNER_STOPPED;
+        publishing_end(&r->publishing);
+    }
     if (r->publishing.running_count > 0) {
         watchdog_hurry(&r->now->job.functions.watch);
         ending_limit_publishing(&r->ending);
@@ -148,10 +152,6 @@ int runner_run(struct runner *r, struct error *e)
 
 int runner_conclude(struct runner *r, struct error *e)
 {
-    if (r->ending.end == RUNNER_RUNS) { /* between two steps */
-        r->ending.end = RUNNER_STOPPED;
-        publishing_end(&r->publishing);
-    }
     end_background_work(r);
     if (r->now->driver.total_records > 0 && !handover_is_on_probation(&r->handover)) {
         recent_file_save(&r->now->job, &r->recent);
@@ -181,10 +181,6 @@ void runner_close(struct runner *r)
 {
     struct error ended;
     error_set(&ended, MILL_ESTOPPED, "the job has ended");
-    if (r->ending.end == RUNNER_RUNS) {
-        r->ending.end = RUNNER_STOPPED;
-        publishing_end(&r->publishing);
-    }
     trials_stop(&r->trials);
     end_background_work(r);
     retry_run_close(&r->retry, &r->now->driver);
@@ -202,8 +198,7 @@ void runner_close(struct runner *r)
     if (r->repair != NULL) {
         r->repair->destroy(r->repair);
     }
-    script_run_close(r->now);
-    memory_free(r->now);
+    script_run_destroy(r->now);
     r->now = NULL;
     agreement_close(r->agreement);
     cluster_close(r->cluster);

@@ -112,3 +112,11 @@ void script_run_close(struct script_run *s)
         s->closed(s->owner);
     }
 }
+
+void script_run_destroy(void *script_run)
+{
+    if (script_run != NULL) {
+        script_run_close(script_run);
+        memory_free(script_run);
+    }
+}

@@ -56,6 +56,8 @@ int script_run_resume(struct script_run *s, struct script_run *other, struct err
 int script_run_restart(struct script_run *s, struct error *e);
 /** No background work and no publishing may be running. `s` may be all zero. */
 void script_run_close(struct script_run *s);
+/** Close and free a script_run, or do nothing for NULL. It suits background_run. */
+void script_run_destroy(void *script_run);
 
 /** Note in the lock file what commands need if they run in another folder (tools/finding.lua). */
 void script_run_note(const struct script_run *s, bool is_start);

@@ -69,18 +69,10 @@ static void close_candidate(void *loaded)
     candidate_close(&((struct loaded *)loaded)->candidate);
 }
 
-static void destroy_run(void *run)
-{
-    script_run_close(run);
-    memory_free(run);
-}
-
 static void destroy(struct runner_repair *base)
 {
     struct running *x = (struct running *)base;
-    if (x->script != NULL) {
-        destroy_run(&x->script->run);
-    }
+    script_run_destroy(x->script);
     buffer_deinit(&x->request);
     memory_free(x);
 }
@@ -143,7 +135,7 @@ static int start_script(struct runner *r, struct script_run *run, const char *tr
     r->fallbacks = NULL;
     publishing_follow(&r->publishing, &run->job, false);
     rc = receivers_follow(&r->receivers, run->job.graph, run->job.sources, false, e);
-    background_run(&r->loop.uv, destroy_run, NULL, before);
+    background_run(&r->loop.uv, script_run_destroy, NULL, before);
     return rc;
 }
 
