@@ -75,14 +75,13 @@ static int add_source(struct cluster_status *c, const struct admin *a,
 static int add_own_topic(struct cluster_status *c, const struct admin *a, const char *topic,
                          const char *role, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *ends = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *ends = kafka.topic_partition_list_new(SHARD_COUNT);
     int rc = topics_add_partitions(a, topic, ends, e);
     rc = rc == 0 ? topics_find_ends(a, ends, e) : rc;
     for (int i = 0; i < ends->cnt && rc == 0; i++) {
         add(c, (struct cluster_status_partition){topic, i, (uint32_t)i, role,
                                                  .end = ends->elems[i].offset});
     }
-    kafka.topic_partition_list_destroy(ends);
     return rc;
 }
 
@@ -90,7 +89,7 @@ static int add_own_topic(struct cluster_status *c, const struct admin *a, const 
 
 static int read_offsets(struct cluster_status *c, const struct admin *a, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *list = kafka.topic_partition_list_new(SHARD_COUNT);
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         kafka.topic_partition_list_add(list, c->logs->items[0].topic, (int32_t)shard);
     }
@@ -106,7 +105,6 @@ static int read_offsets(struct cluster_status *c, const struct admin *a, struct 
     for (uint32_t i = 0; i < c->count; i++) {
         c->partitions[i].offset = list->elems[SHARD_COUNT + i].offset;
     }
-    kafka.topic_partition_list_destroy(list);
     return rc;
 }
 

@@ -58,7 +58,7 @@ static int create_topic(const struct control_topic *c, struct error *e)
 
 static int find_end(struct control_topic *c, uint64_t asked, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(1);
+    OWNED_PARTITIONS *list = kafka.topic_partition_list_new(1);
     kafka.topic_partition_list_add(list, c->topic, 0);
     int rc = c->answered == 0 ? create_topic(c, e) : 0;
     rc = rc == 0 ? topics_find_ends(&c->admin, list, e) : rc;
@@ -67,7 +67,6 @@ static int find_end(struct control_topic *c, uint64_t asked, struct error *e)
         c->end = list->elems[0].offset;
         c->answered = asked;
     }
-    kafka.topic_partition_list_destroy(list);
     return rc;
 }
 

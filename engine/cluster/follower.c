@@ -81,9 +81,8 @@ static rd_kafka_topic_partition_list_t *list_partitions(const struct changelogs 
  * wakes it, so send a request and ignore the answer. */
 static void wake_library(const struct follower *f)
 {
-    rd_kafka_topic_partition_list_t *list = list_partitions(f->logs, f->shards);
+    OWNED_PARTITIONS *list = list_partitions(f->logs, f->shards);
     (void)kafka.offsets_for_times(kafka_client_handle(f->client), list, 0);
-    kafka.topic_partition_list_destroy(list);
 }
 
 static void stop_fetching(struct follower_topic *t, uint32_t shards)
@@ -230,10 +229,9 @@ static int finds_deleted(const struct follower *f, const struct changelogs *logs
 {
     int rc = 0;
     for (uint32_t i = 0; i < logs->count && rc == 0; i++) {
-        rd_kafka_topic_partition_list_t *found = kafka.topic_partition_list_new(SHARD_COUNT);
+        OWNED_PARTITIONS *found = kafka.topic_partition_list_new(SHARD_COUNT);
         rc = topics_add_partitions(&f->admin, logs->items[i].topic, found, e);
         rc = rc == 0 ? found->cnt < SHARD_COUNT : rc;
-        kafka.topic_partition_list_destroy(found);
     }
     return rc;
 }

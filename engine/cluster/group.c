@@ -107,10 +107,9 @@ void group_close(struct group *g)
 void group_join(struct group *g)
 {
     if (!g->has_joined) {
-        rd_kafka_topic_partition_list_t *topics = kafka.topic_partition_list_new(1);
+        OWNED_PARTITIONS *topics = kafka.topic_partition_list_new(1);
         kafka.topic_partition_list_add(topics, g->topic, RD_KAFKA_PARTITION_UA);
         g->has_joined = kafka.subscribe(handle_of(g), topics) == 0;
-        kafka.topic_partition_list_destroy(topics);
         enter(g, GROUP_OUTSIDE);
     }
 }
@@ -132,9 +131,8 @@ static void take_assignment(struct group *g, const rd_kafka_topic_partition_list
         g->shards |= partition < SHARD_COUNT ? 1u << partition : 0;
     }
     enter(g, GROUP_ASSIGNED);
-    rd_kafka_topic_partition_list_t *none = kafka.topic_partition_list_new(0);
+    OWNED_PARTITIONS *none = kafka.topic_partition_list_new(0);
     kafka.assign(handle_of(g), none);
-    kafka.topic_partition_list_destroy(none);
 }
 
 /* The library tries again after all other errors. */

@@ -118,7 +118,7 @@ static int send_changes(struct assignment *a, struct commit *c, struct store_bat
 static int send_all(const struct kafka_committer *x, struct commit *c, struct store_batch *batch)
 {
     struct assignment *a = x->assignment;
-    rd_kafka_topic_partition_list_t *offsets = owners_list(x->share, a->logs->items, a->shards);
+    OWNED_PARTITIONS *offsets = owners_list(x->share, a->logs->items, a->shards);
     int rc = assignment_begin(a, c->record.seed ^ (uint64_t)c->record.clock_ms, &c->error);
     rc = rc == 0 ? send_rows(x, c) : rc;
     rc = rc == 0 && c->exchange != NULL
@@ -126,9 +126,8 @@ static int send_all(const struct kafka_committer *x, struct commit *c, struct st
              : rc;
     rc = rc == 0 ? send_changes(a, c, batch) : rc;
     owners_stamp(x->share, a->logs, offsets);
-    rc = rc == 0 ? kafka_producer_add_offsets(a->producer, offsets, a->generation, &c->error) : rc;
-    kafka.topic_partition_list_destroy(offsets);
-    return rc;
+    return rc == 0 ? kafka_producer_add_offsets(a->producer, offsets, a->generation, &c->error)
+                   : rc;
 }
 
 /* --- the local store --- */

@@ -69,7 +69,7 @@ static bool is_first_of_owner(const rd_kafka_topic_partition_list_t *all, uint32
 
 int owners_fence_gone(const struct group *g, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *all = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *all = kafka.topic_partition_list_new(SHARD_COUNT);
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         kafka.topic_partition_list_add(all, g->topic, (int32_t)shard);
     }
@@ -81,7 +81,6 @@ int owners_fence_gone(const struct group *g, struct error *e)
             rc = fence_if_gone(g, owner, e);
         }
     }
-    kafka.topic_partition_list_destroy(all);
     return rc;
 }
 
@@ -98,7 +97,7 @@ static void read_stamp(struct slice metadata, struct shard_stamp *stamp)
 int owners_read_stamps(const struct admin *a, const struct share *share, struct changelogs *logs,
                        struct error *e)
 {
-    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *list = kafka.topic_partition_list_new(SHARD_COUNT);
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         kafka.topic_partition_list_add(list, share->repartition, (int32_t)shard);
     }
@@ -108,7 +107,6 @@ int owners_read_stamps(const struct admin *a, const struct share *share, struct 
         logs->begun |= (uint32_t)(list->elems[shard].offset >= 0) << shard;
         read_stamp(owner_of(list, shard), &logs->stamps[shard]);
     }
-    kafka.topic_partition_list_destroy(list);
     return rc;
 }
 
@@ -146,8 +144,6 @@ rd_kafka_topic_partition_list_t *owners_list(const struct share *share,
 
 int owners_claim(const struct group *g, const struct changelog *notes, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *list = owners_list(g->share, notes, g->shards);
-    int rc = list->cnt > 0 ? group_commit(g, list, e) : 0;
-    kafka.topic_partition_list_destroy(list);
-    return rc;
+    OWNED_PARTITIONS *list = owners_list(g->share, notes, g->shards);
+    return list->cnt > 0 ? group_commit(g, list, e) : 0;
 }

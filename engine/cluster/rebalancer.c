@@ -73,7 +73,7 @@ static bool is_time_to_report(struct rebalancer *r)
 /* Uses the offsets in the notes, since anyone may reset the group's offsets. */
 static int trim_repartition(const struct rebalancer *r, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *read = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *read = kafka.topic_partition_list_new(SHARD_COUNT);
     int rc = 0;
     FOR_EACH_SHARD (shard, r->group.shards) {
         int64_t offset = 0;
@@ -83,9 +83,7 @@ static int trim_repartition(const struct rebalancer *r, struct error *e)
                 offset;
         }
     }
-    rc = rc == 0 && read->cnt > 0 ? topics_trim(&r->group.admin, read, e) : rc;
-    kafka.topic_partition_list_destroy(read);
-    return rc;
+    return rc == 0 && read->cnt > 0 ? topics_trim(&r->group.admin, read, e) : rc;
 }
 
 static void plan_maintenance(struct rebalancer *r)

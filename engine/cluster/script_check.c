@@ -91,7 +91,7 @@ static int check_outputs(const struct job *job, struct error *e)
 
 static int check_unused(const struct admin *admin, const char *topic, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *ends = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *ends = kafka.topic_partition_list_new(SHARD_COUNT);
     int rc = topics_add_partitions(admin, topic, ends, e);
     rc = rc == 0 ? topics_find_ends(admin, ends, e) : rc;
     for (int i = 0; i < ends->cnt && rc == 0; i++) {
@@ -102,7 +102,6 @@ static int check_unused(const struct admin *admin, const char *topic, struct err
                            topic);
         }
     }
-    kafka.topic_partition_list_destroy(ends);
     return rc;
 }
 

@@ -33,6 +33,13 @@ struct admin_request admin_begin(const struct admin *a, const char *action);
 int admin_wait(struct admin_request *r, struct error *e);
 void admin_end(struct admin_request *r);
 
+/** A local list of partitions that is destroyed at the end of its block. */
+#define OWNED_PARTITIONS __attribute__((cleanup(topics_end_list))) rd_kafka_topic_partition_list_t
+static inline void topics_end_list(rd_kafka_topic_partition_list_t **list)
+{
+    kafka.topic_partition_list_destroy(*list);
+}
+
 struct topic_spec {
     const char *name;
     int partitions;

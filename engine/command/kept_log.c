@@ -46,7 +46,7 @@ static int keep_log(lua_State *L)
 
 static int take_log(lua_State *L)
 {
-    struct texts lines = take_lines();
+    OWNED_TEXTS lines = take_lines();
     lua_newtable(L);
     for (size_t i = 0; i < lines.count; i++) {
         lua_newtable(L);
@@ -54,7 +54,6 @@ static int take_log(lua_State *L)
         values_set_text(L, "text", lines.items[i] + 1);
         lua_rawseti(L, -2, (int)i + 1);
     }
-    texts_clear(&lines);
     return 1;
 }
 

@@ -159,10 +159,9 @@ static int wait_for_save(lua_State *L)
 {
     luaL_checktype(L, 1, LUA_TTABLE);
     int64_t read_ms = (int64_t)luaL_checknumber(L, 2);
-    struct texts paths = {NULL, 0};
+    OWNED_TEXTS paths = {NULL, 0};
     values_add_texts(L, 1, &paths);
     lua_pushboolean(L, watch_wait(paths.items, paths.count, read_ms));
-    texts_clear(&paths);
     return 1;
 }
 

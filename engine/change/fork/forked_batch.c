@@ -34,7 +34,7 @@ static int follow_recorded_script(struct forked *f, const struct past_batch *b, 
 /* Collect the identities of the span's scripts in f->known. Leaves the newest script in f->ran. */
 static int collect_known(struct forked *f, struct error *e)
 {
-    struct journal_reader journal;
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     uint64_t from = f->start.first <= f->start.linked ? f->start.first : f->start.linked;
     journal_reader_open(&journal, f->start.links, from);
@@ -51,7 +51,6 @@ static int collect_known(struct forked *f, struct error *e)
         }
     }
     f->ran_name = 0;
-    journal_reader_close(&journal);
     return rc;
 }
 
@@ -225,10 +224,9 @@ int forked_send_mark(struct forked *f, uint32_t kind, struct error *e)
 /* Checkpoints name the store that they belong to. A fork that began empty has made its own id. */
 static int take_store_id(struct forked *f, struct error *e)
 {
-    struct checkpoints list = {NULL, 0};
+    OWNED_CHECKPOINTS list = {NULL, 0};
     int rc = checkpoints_read(f->start.links, &list, e);
     f->data.store_id = list.count > 0 ? list.items[0].store_id : f->data.store_id;
-    checkpoints_clear(&list);
     return rc;
 }
 
@@ -341,7 +339,7 @@ static bool is_rebuild(const struct past_batch *b)
 static int pass_note(struct forked *f, const struct past_batch *b, struct error *e)
 {
     if (f->data.past != NULL) {
-        struct past_batch copy;
+        OWNED_PAST_BATCH copy;
         past_batch_init(&copy);
         past_batch_copy(&copy, b);
         copy.script = f->now->driver.commit.recording.script;
@@ -353,7 +351,6 @@ static int pass_note(struct forked *f, const struct past_batch *b, struct error 
         copy.is_stored = false;
         copy.number = f->data.last.number + 1;
         past_add_committed(f->data.past, &copy);
-        past_batch_deinit(&copy);
     }
     int rc = f->is_script_sent ? forked_send_mark(f, FORK_BATCH, e) : 0;
     return rc == 0 && f->is_script_sent ? forked_send_mark(f, FORK_END, e) : rc;

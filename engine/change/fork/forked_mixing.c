@@ -50,7 +50,7 @@ static void keep_furthest(struct past_rebuild *kept, struct past_rebuild r)
 static int scan_journal(const struct forked *f, const struct checkpoint *oldest,
                         struct missed *found, struct error *e)
 {
-    struct journal_reader journal;
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     int rc = 1;
     journal_reader_open(&journal, f->start.links, oldest->index + 1);
@@ -69,17 +69,14 @@ static int scan_journal(const struct forked *f, const struct checkpoint *oldest,
             keep_furthest(&found->reached, r);
         }
     }
-    journal_reader_close(&journal);
     return rc < 0 ? rc : 0;
 }
 
 static int find_missed(const struct forked *f, struct missed *found, struct error *e)
 {
-    struct checkpoints list = {NULL, 0};
+    OWNED_CHECKPOINTS list = {NULL, 0};
     int rc = checkpoints_read(f->start.data, &list, e);
-    rc = rc == 0 && list.count > 0 ? scan_journal(f, list.items, found, e) : rc;
-    checkpoints_clear(&list);
-    return rc;
+    return rc == 0 && list.count > 0 ? scan_journal(f, list.items, found, e) : rc;
 }
 
 /* @owns the caller */

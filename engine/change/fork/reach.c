@@ -77,7 +77,7 @@ int reach_find(struct reach *r, uint64_t checkpoint, struct error *e)
     OWNED char *received = text_path(r->data, "received");
     struct search s = {.reach = r,
                        .where = {.kept = kept, .received = received, .scratch = r->links}};
-    struct journal_reader journal;
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     journal_reader_open(&journal, r->links, checkpoint + 1);
     int rc = 0;
@@ -85,7 +85,6 @@ int reach_find(struct reach *r, uint64_t checkpoint, struct error *e)
         rc = b->is_note ? 0 : follow_script(&s, b, e);
         rc = rc == 0 && !b->is_note ? check_batch(&s, b, e) : rc;
     }
-    journal_reader_close(&journal);
     if (s.checker != NULL) {
         source_checker_close(s.checker);
     }
@@ -109,8 +108,8 @@ const struct checkpoint *reach_oldest(const struct reach *r, const struct checkp
 
 int reach_refuse(const struct reach *r, const char *why, struct error *e)
 {
-    struct checkpoints list = {NULL, 0};
-    struct journal_reader journal;
+    OWNED_CHECKPOINTS list = {NULL, 0};
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     char time[REACH_TIME_BYTES];
     (void)checkpoints_read(r->data, &list, NULL);
@@ -124,7 +123,5 @@ int reach_refuse(const struct reach *r, const char *why, struct error *e)
         error_set(e, MILL_EREFUSED,
                   "%s. No batch can be run again until the job has taken its next checkpoint", why);
     }
-    journal_reader_close(&journal);
-    checkpoints_clear(&list);
     return MILL_EREFUSED;
 }

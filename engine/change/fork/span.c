@@ -18,8 +18,6 @@
 
 #define TRIES_MAX 5 /* the job may drop a checkpoint while it is being chosen */
 
-#define OWNED_PAST_BATCH __attribute__((cleanup(past_batch_deinit))) struct past_batch
-
 static struct span_batch place_of(const struct past_batch *b)
 {
     return (struct span_batch){b->index, b->number, b->time_ms};
@@ -133,7 +131,7 @@ static const struct checkpoint *choose_checkpoint(const struct choice *c)
 
 static int find_first(struct span *s, const struct choice *c, struct error *e)
 {
-    struct journal_reader journal;
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     int rc = 1;
     s->first = (struct span_batch){.index = s->last.index + 1};
@@ -144,7 +142,6 @@ static int find_first(struct span *s, const struct choice *c, struct error *e)
             break;
         }
     }
-    journal_reader_close(&journal);
     char time[REACH_TIME_BYTES];
     if (rc >= 0 && s->first.index > s->last.index && c->since.kind != SINCE_NOW) {
         return error_set(e, MILL_EREFUSED,
@@ -201,12 +198,11 @@ static int read_working_folder(struct span *s, const struct past_batch *last, st
 static int try_open(struct span *s, struct since since, struct error *e)
 {
     OWNED_PAST_BATCH last;
-    struct checkpoints list = {NULL, 0};
+    OWNED_CHECKPOINTS list = {NULL, 0};
     past_batch_init(&last);
     int rc = journal_last(s->data, &last, e);
     rc = rc == 1 ? checkpoints_read(s->data, &list, e) : rc;
     if (rc == 0 && list.count == 0) {
-        checkpoints_clear(&list);
         return refuse_none(s, e);
     }
     s->last = place_of(&last);
@@ -219,7 +215,6 @@ static int try_open(struct span *s, struct since since, struct error *e)
     rc = rc == 0 ? link_journal(s, e) : rc;
     rc = rc == 0 ? read_working_folder(s, &last, e) : rc;
     rc = rc == 0 ? choose(s, &c, e) : rc;
-    checkpoints_clear(&list);
     return rc == 0 ? link_checkpoint(s, e) : rc;
 }
 

@@ -132,7 +132,7 @@ int timeline_write(const struct span *span, struct buffer *into, struct error *e
 {
     struct timeline t = {.span = span, .entries = into, .events = {.max = into->max}};
     size_t begin = into->size;
-    struct journal_reader journal;
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     journal_reader_open(&journal, span->folder, span->checkpoint + 1);
     int rc = 0;
@@ -144,7 +144,6 @@ int timeline_write(const struct span *span, struct buffer *into, struct error *e
         end_script(&t, 0);
     }
     counted_list(into, begin);
-    journal_reader_close(&journal);
     past_script_deinit(&t.script);
     buffer_deinit(&t.events);
     return rc;

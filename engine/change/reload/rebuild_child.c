@@ -28,7 +28,7 @@ struct child {
 static void run(void *context)
 {
     struct child *c = context;
-    struct texts words = {NULL, 0};
+    OWNED_TEXTS words = {NULL, 0};
     int fd = memfd_create("plan", MFD_CLOEXEC);
     if (fd < 0 || write(fd, c->plan, c->plan_size) != (ssize_t)c->plan_size) {
         c->code = error_set_system(&c->error, errno, "cannot hand over the plan of a rebuild");
@@ -38,7 +38,6 @@ static void run(void *context)
         texts_add(&words, text_format("--plan=/proc/self/fd/%d", PROCESS_EXTRA_FD));
         c->code = own_command_run(&c->runner->trials, &words, fd, &c->output, &c->error);
     }
-    texts_clear(&words);
     if (fd >= 0) {
         close(fd);
     }

@@ -15,13 +15,11 @@
 
 static uint64_t find_kept_from(const struct data_folder *d)
 {
-    struct checkpoints list = {NULL, 0};
+    OWNED_CHECKPOINTS list = {NULL, 0};
     struct error ignored;
     bool is_kept =
         !d->in_memory && checkpoints_read(d->path, &list, &ignored) == 0 && list.count > 0;
-    uint64_t first = is_kept ? list.items[0].number + 1 : 0;
-    checkpoints_clear(&list);
-    return first;
+    return is_kept ? list.items[0].number + 1 : 0;
 }
 
 int review_begin(struct review *x, struct job_options *o, const struct data_folder *d,

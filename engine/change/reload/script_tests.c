@@ -23,9 +23,8 @@ static struct texts make_arguments(const struct source_text *s)
 int script_tests_run(struct trials *all, const struct source_text *script, struct error *e)
 {
     OWNED_BUFFER output = {.max = OWN_COMMAND_OUTPUT_MAX};
-    struct texts words = make_arguments(script);
+    OWNED_TEXTS words = make_arguments(script);
     int code = own_command_run(all, &words, 0, &output, e);
-    texts_clear(&words);
     return code <= 0 ? code
                      : error_set(e, MILL_EFAILED, "the tests of %s fail:\n%.*s", script->path,
                                  (int)output.size, output.data == NULL ? "" : output.data);

@@ -63,8 +63,8 @@ struct kafka_exchange {
 void kafka_exchange_init_watermarks(struct watermark_exchange *w, const struct job *job,
                                     uint32_t shards)
 {
-    struct texts stages = {0};
-    struct texts events = {0};
+    OWNED_TEXTS stages = {0};
+    OWNED_TEXTS events = {0};
     for (uint32_t i = 0; i < job->graph->stage_count; i++) {
         texts_add(&stages, stage_address_of(job->graph, &job->identities, i));
     }
@@ -73,8 +73,6 @@ void kafka_exchange_init_watermarks(struct watermark_exchange *w, const struct j
                   memory_text(identity_origin(identity_find(&job->identities, IDENTITY_EVENT, i))));
     }
     watermark_exchange_init(w, job->graph, shards, stages.items, events.items);
-    texts_clear(&stages);
-    texts_clear(&events);
 }
 
 static void renew_watermarks(struct kafka_exchange *x, uint32_t shards)

@@ -177,7 +177,7 @@ int route_provide_topic(struct route *r, const struct share *share, const struct
 int route_find_offsets(const struct route *r, const struct admin *a, int64_t which,
                        int64_t *offsets, struct error *e)
 {
-    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *list = kafka.topic_partition_list_new(SHARD_COUNT);
     FOR_EACH_SHARD (shard, r->shards) {
         kafka.topic_partition_list_add(list, r->topic, (int32_t)shard);
     }
@@ -186,20 +186,17 @@ int route_find_offsets(const struct route *r, const struct admin *a, int64_t whi
     for (int i = 0; i < list->cnt && rc == 0; i++) {
         offsets[list->elems[i].partition] = list->elems[i].offset;
     }
-    kafka.topic_partition_list_destroy(list);
     return rc;
 }
 
 int route_trim(const struct route *r, const struct admin *a, const int64_t *offsets,
                struct error *e)
 {
-    rd_kafka_topic_partition_list_t *list = kafka.topic_partition_list_new(SHARD_COUNT);
+    OWNED_PARTITIONS *list = kafka.topic_partition_list_new(SHARD_COUNT);
     FOR_EACH_SHARD (shard, r->shards) {
         if (offsets[shard] > 0) {
             kafka.topic_partition_list_add(list, r->topic, (int32_t)shard)->offset = offsets[shard];
         }
     }
-    int rc = list->cnt > 0 ? topics_trim(a, list, e) : 0;
-    kafka.topic_partition_list_destroy(list);
-    return rc;
+    return list->cnt > 0 ? topics_trim(a, list, e) : 0;
 }

@@ -89,7 +89,7 @@ static int set_up(struct survey_topic *t, struct error *e)
         {NULL, NULL},
     };
     int replicas = (int)settings_count(&t->share->settings, "replicas");
-    rd_kafka_topic_partition_list_t *ends = kafka.topic_partition_list_new(1);
+    OWNED_PARTITIONS *ends = kafka.topic_partition_list_new(1);
     kafka.topic_partition_list_add(ends, t->topic, 0);
     int rc = open_admin(t, e);
     rc = rc == 0 ? topics_create(&t->admin, &(struct topic_spec){t->topic, 1, replicas, config}, e)
@@ -100,7 +100,6 @@ static int set_up(struct survey_topic *t, struct error *e)
         t->is_set_up = true;
         t->start = ends->elems[0].offset;
     }
-    kafka.topic_partition_list_destroy(ends);
     return rc;
 }
 

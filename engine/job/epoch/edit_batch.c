@@ -71,7 +71,7 @@ static void offer(struct data_folder *data, const struct driver *d, const struct
                   const struct epoch_record *record, struct slice summary)
 {
     OWNED_BUFFER section = {.max = BYTES_MAX};
-    struct past_batch b;
+    OWNED_PAST_BATCH b;
     past_batch_init(&b);
     past_begin_note(data->past, &b);
     b.number = record->number;
@@ -89,7 +89,6 @@ static void offer(struct data_folder *data, const struct driver *d, const struct
     past_add(&b, PAST_EDIT, 0, buffer_slice(&section));
     past_add(&b, PAST_REMARK, PAST_EDIT, summary);
     past_offer(data->past, &b, 0);
-    past_batch_deinit(&b);
 }
 
 /* --- the commit --- */

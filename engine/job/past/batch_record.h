@@ -85,6 +85,8 @@ struct past_rows {
 
 void past_batch_init(struct past_batch *b);
 void past_batch_deinit(struct past_batch *b);
+/** A local batch that is freed at the end of its block. It needs past_batch_init. */
+#define OWNED_PAST_BATCH __attribute__((cleanup(past_batch_deinit))) struct past_batch
 /** Reset a record, but keep its memory. */
 void past_batch_clear(struct past_batch *b);
 /** @param to  initialised */

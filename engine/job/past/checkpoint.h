@@ -47,6 +47,7 @@ struct checkpoints {
 /** @param list  out; empty if no past is kept  @return 0, MILL_ECORRUPT, MILL_EIO */
 int checkpoints_read(const char *data_path, struct checkpoints *list, struct error *e);
 void checkpoints_clear(struct checkpoints *list);
+#define OWNED_CHECKPOINTS __attribute__((cleanup(checkpoints_clear))) struct checkpoints
 
 /**
  * Make <to>/store from a checkpoint, by links: a data directory for a fork. With number 0 there may

@@ -165,14 +165,13 @@ int journal_last(const char *data_path, struct past_batch *batch, struct error *
     OWNED_NUMBERS files = {.count = 0};
     int rc = past_list(data_path, SUBFOLDER, ".log", &files, e);
     for (uint32_t i = files.count; i > 0 && rc == 0; i--) {
-        struct journal_reader r;
+        OWNED_JOURNAL r;
         const struct past_batch *b = NULL;
         journal_reader_open(&r, data_path, files.items[i - 1]);
         while ((rc = journal_next(&r, &b, e)) == 1) {
             past_batch_copy(batch, b);
         }
         rc = rc == 0 && b != NULL ? 1 : rc;
-        journal_reader_close(&r);
     }
     return rc;
 }
@@ -373,12 +372,11 @@ int journal_recover(struct journal_writer *w, journal_judge_fn judge, void *cont
     int rc = past_list(w->data_path, SUBFOLDER, ".log", &files, e);
     for (uint32_t i = files.count; i > 0 && rc == 0 && w->fd < 0; i--) {
         uint64_t first = files.items[i - 1];
-        struct journal_reader r;
+        OWNED_JOURNAL r;
         journal_reader_open(&r, w->data_path, first);
         rc = open_file(&r, first, e);
         rc = rc == 0 ? open_for_writing(w, first, 0, e) : rc;
         rc = rc == 0 ? find_end(w, &r, judge, context, last, e) : rc;
-        journal_reader_close(&r);
         if (rc == 0 && w->size == 0) {
             close(w->fd);
             w->fd = -1;
@@ -454,7 +452,7 @@ static int write_shorter(const struct journal_reader *r, struct error *e)
 
 static int cut_file(const char *data_path, uint64_t first, uint64_t index, struct error *e)
 {
-    struct journal_reader r;
+    OWNED_JOURNAL r;
     struct journal_writer w;
     const struct past_batch *b = NULL;
     journal_reader_open(&r, data_path, first);
@@ -469,7 +467,6 @@ static int cut_file(const char *data_path, uint64_t first, uint64_t index, struc
         rc = rc == 0 ? write_blob_list(&w, e) : rc;
     }
     journal_writer_deinit(&w);
-    journal_reader_close(&r);
     return rc;
 }
 

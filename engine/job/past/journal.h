@@ -32,6 +32,7 @@ struct journal_reader {
 /** @param data_path  the data directory  @param first  the index of the first batch to read */
 void journal_reader_open(struct journal_reader *r, const char *data_path, uint64_t first);
 void journal_reader_close(struct journal_reader *r);
+#define OWNED_JOURNAL __attribute__((cleanup(journal_reader_close))) struct journal_reader
 /**
  * @param batch  out: borrowed until the next call
  * @return 1; 0: no more is committed, but a later call may find more; MILL_ENOENT: the job has

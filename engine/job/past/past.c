@@ -158,7 +158,7 @@ static bool is_newest_of_store(void *context, const struct past_batch *b)
 static int find_end(struct past *p, struct error *e)
 {
     const struct checkpoint *c = newest(p);
-    struct past_batch last;
+    OWNED_PAST_BATCH last;
     past_batch_init(&last);
     int rc = journal_recover(&p->journal, is_newest_of_store, p->data, &last, e);
     bool has_batches = rc == 1 && last.index > c->index;
@@ -169,7 +169,6 @@ static int find_end(struct past *p, struct error *e)
     p->time_ms = has_batches ? last.time_ms : c->time_ms;
     p->script = has_batches ? last.script : c->script;
     p->clock_ms = has_batches ? last.clock_ms : c->clock_ms;
-    past_batch_deinit(&last);
     rc = rc == 1 && !has_batches ? journal_roll(&p->journal, e) : rc;
     return rc < 0 ? rc : fits && c->store_id == p->data->store_id;
 }

@@ -28,12 +28,11 @@ int rebuilt_prepare(const struct job *job, struct past_batch *note, struct error
     OWNED_BUFFER record = {.max = PAST_RECORD_BYTES_MAX};
     OWNED char *script_path = path_of(job->data, "script");
     OWNED char *note_path = path_of(job->data, "note");
-    struct past_batch none;
+    OWNED_PAST_BATCH none;
     past_batch_init(&none);
     int rc = past_script_encode(job, &script);
     note->script = hash_bytes(script.data, script.size);
     rc = rc == 0 ? past_batch_encode(note, &none, &record) : rc;
-    past_batch_deinit(&none);
     rc = rc == 0 ? disk_replace(&disk_real, script_path, script.data, script.size, e)
                  : error_set(e, rc, "the script and its modules are too large to be stored");
     return rc == 0 ? disk_replace(&disk_real, note_path, record.data, record.size, e) : rc;
@@ -202,7 +201,7 @@ static int add_blobs(const struct data_folder *d, struct past_batch *note, struc
 static int add_to_journal(const struct data_folder *d, struct past_batch *note, struct error *e)
 {
     struct journal_writer w;
-    struct past_batch last;
+    OWNED_PAST_BATCH last;
     journal_writer_init(&w, d->path);
     past_batch_init(&last);
     int rc = journal_recover(&w, NULL, NULL, &last, e);
@@ -214,7 +213,6 @@ static int add_to_journal(const struct data_folder *d, struct past_batch *note, 
     } else if (rc >= 0) {
         rc = last.index == note->index ? 0 : error_set(e, MILL_ENOENT, "its end is gone");
     }
-    past_batch_deinit(&last);
     journal_writer_deinit(&w);
     return rc;
 }
@@ -223,7 +221,7 @@ int rebuilt_add_note(const struct data_folder *d, struct error *e)
 {
     OWNED char *path = path_of(d, "note");
     OWNED_BUFFER record = {.max = PAST_RECORD_BYTES_MAX};
-    struct past_batch note;
+    OWNED_PAST_BATCH note;
     struct reader in;
     past_batch_init(&note);
     int rc = disk_read(&disk_real, path, &record, e);
@@ -237,7 +235,6 @@ int rebuilt_add_note(const struct data_folder *d, struct error *e)
                            note.script, d->store_id, CHECKPOINT_SCRIPT};
     rc = rc == 0 ? checkpoints_sweep(d->path, e) : rc;
     rc = rc == 0 ? checkpoint_take(d->path, &c, d->store, NULL, (struct slice){"", 0}, e) : rc;
-    past_batch_deinit(&note);
     if (rc != 0) {
         (void)past_remove(d->path, NULL);
     }

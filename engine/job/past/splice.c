@@ -13,13 +13,12 @@ static int cut_after(const char *data_path, const struct checkpoint *first, stru
 {
     uint64_t index = first->index;
     OWNED_NUMBERS checkpoints = {.count = 0};
-    struct past_batch last;
+    OWNED_PAST_BATCH last;
     past_batch_init(&last);
     int rc = past_list(data_path, "checkpoints", "", &checkpoints, e);
     rc = rc == 0 ? journal_cut(data_path, index, e) : rc;
     bool is_joined = rc == 0 && first->cause == CHECKPOINT_BEGINNING &&
                      journal_last(data_path, &last, NULL) == 1 && last.index == index;
-    past_batch_deinit(&last);
     for (uint32_t i = checkpoints.count; i > 0 && rc == 0; i--) {
         uint64_t at = checkpoints.items[i - 1];
         rc = at >= index || !is_joined ? checkpoint_remove(data_path, at, e) : 0;
@@ -52,14 +51,13 @@ static int link_blobs(const char *data_path, const char *fork_path, struct error
 
 int past_splice(const char *data_path, const char *fork_path, struct error *e)
 {
-    struct checkpoints own = {.count = 0};
+    OWNED_CHECKPOINTS own = {.count = 0};
     int rc = checkpoints_sweep(fork_path, e);
     rc = rc == 0 ? checkpoints_read(fork_path, &own, e) : rc;
     if (rc == 0 && own.count == 0) {
         rc = error_set(e, MILL_ENOENT, "the repair has kept no past");
     }
     rc = rc == 0 ? cut_after(data_path, &own.items[0], e) : rc;
-    checkpoints_clear(&own);
     rc = rc == 0 ? link_blobs(data_path, fork_path, e) : rc;
     rc = rc == 0 ? link_subfolder(data_path, fork_path, "batches", e) : rc;
     rc = rc == 0 ? link_subfolder(data_path, fork_path, "checkpoints", e) : rc;

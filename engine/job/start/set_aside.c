@@ -182,7 +182,7 @@ int set_aside_finish(struct data_folder *d, const char *const *entries,
 {
     OWNED char *folder = text_path(d->path, UNFINISHED_FOLDER);
     OWNED char *kept = text_path(d->path, SET_ASIDE_FOLDER);
-    struct texts names = {NULL, 0};
+    OWNED_TEXTS names = {NULL, 0};
     name_results(&results->folders, &names);
     bool replaces = disk_has(&d->disk, d->path, SET_ASIDE_FOLDER, NULL) == 1;
     int rc = move_entries(d, entries, folder, e);
@@ -197,7 +197,6 @@ int set_aside_finish(struct data_folder *d, const char *const *entries,
         error_prefix(e, "--fresh cannot set the job's data aside; the next start tries again, and "
                         "--fresh --discard deletes everything: ");
     }
-    texts_clear(&names);
     return rc;
 }
 

@@ -317,12 +317,11 @@ static void find_kept(struct troubles *t, const struct data_folder *data,
 
 static void find_doubts(struct troubles *t)
 {
-    struct texts doubts = {0};
+    OWNED_TEXTS doubts = {0};
     doubts_list(&doubts);
     for (uint32_t i = 0; i < doubts.count; i++) {
         (void)add(t, TROUBLE_VALUES_DOUBTED, "values", memory_text(doubts.items[i]));
     }
-    texts_clear(&doubts);
 }
 
 static void find_log(struct troubles *t)

@@ -95,7 +95,7 @@ static void start(struct command_route *c)
     c->output = memfd_create("output", MFD_CLOEXEC);
     c->errors = c->output < 0 ? -1 : memfd_create("errors", MFD_CLOEXEC);
     int why = c->errors < 0 ? errno : 0;
-    struct texts arguments = make_arguments(c);
+    OWNED_TEXTS arguments = make_arguments(c);
     struct process_options options = {
         .file = PROCESS_SELF,
         .arguments = arguments.items,
@@ -105,7 +105,6 @@ static void start(struct command_route *c)
         .context = c,
     };
     why = why == 0 ? process_start(&c->runner->loop.uv, &options, &c->process) : why;
-    texts_clear(&arguments);
     if (why != 0) {
         struct error e;
         error_set_system(&e, why, "cannot start a process");

@@ -30,7 +30,7 @@ static int read_checkpoint(struct checkup *c, const struct checkpoint *point)
 
 static int read_journal(struct checkup *c, uint64_t first, struct past_numbers *blobs)
 {
-    struct journal_reader r;
+    OWNED_JOURNAL r;
     const struct past_batch *b = NULL;
     int rc = 0;
     journal_reader_open(&r, c->path, first);
@@ -44,7 +44,6 @@ static int read_journal(struct checkup *c, uint64_t first, struct past_numbers *
         findings_add(c->findings, FOUND_PAST, file, "%s",
                      r.fd < 0 ? "it is missing" : "it is damaged, or the next file is missing");
     }
-    journal_reader_close(&r);
     return rc == MILL_ESTOPPED ? rc : 0;
 }
 

@@ -55,7 +55,7 @@ static int verify_table(const struct looking *l, const char *name)
 
 static int verify_tables(const struct looking *l, const struct store_scratch *s)
 {
-    struct texts names = {NULL, 0};
+    OWNED_TEXTS names = {NULL, 0};
     uint64_t bytes = 0;
     store_folder_list_tables(s->data.store, &names);
     for (uint32_t i = 0; i < names.count; i++) {
@@ -72,7 +72,6 @@ static int verify_tables(const struct looking *l, const struct store_scratch *s)
         bool is_new = lstat(path, &own) == 0 && !S_ISLNK(own.st_mode); /* opening has written it */
         rc = is_new ? 0 : verify_table(l, names.items[i]);
     }
-    texts_clear(&names);
     return rc;
 }
 

@@ -322,7 +322,7 @@ static int begin_in_series(struct making *m, struct error *e)
 
 static int make_in_series(struct making *m, struct error *e)
 {
-    struct texts names = {NULL, 0};
+    OWNED_TEXTS names = {NULL, 0};
     OWNED char *inside = text_path(m->o->folder, ".");
     int rc = begin_in_series(m, e);
     files_reach(inside);
@@ -334,7 +334,6 @@ static int make_in_series(struct making *m, struct error *e)
     files_reach(inside);
     rc = rc == 0 ? remove_old(m, &names, e) : rc;
     owner_return();
-    texts_clear(&names);
     return rc;
 }
 

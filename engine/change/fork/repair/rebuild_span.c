@@ -47,7 +47,7 @@ static void look_at(const struct rebuild_scope *s, const struct past_batch *b, s
 static int find_starts(const struct span *all, const struct rebuild_scope *s, struct start *starts,
                        struct span_batch *last, struct error *e)
 {
-    struct journal_reader journal;
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     int rc = 1;
     journal_reader_open(&journal, all->folder, all->first.index);
@@ -57,7 +57,6 @@ static int find_starts(const struct span *all, const struct rebuild_scope *s, st
             *last = (struct span_batch){b->index, b->number, b->time_ms};
         }
     }
-    journal_reader_close(&journal);
     return rc < 0 ? rc : 0;
 }
 

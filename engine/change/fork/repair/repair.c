@@ -25,7 +25,7 @@
 /* Read the script of the job's newest batch, and extend the span to that batch. */
 static int read_newest_script(struct repair *r, struct past_script *script, struct error *e)
 {
-    struct past_batch last;
+    OWNED_PAST_BATCH last;
     past_batch_init(&last);
     int rc = journal_last(r->span.data, &last, e);
     if (rc == 0) {
@@ -33,13 +33,12 @@ static int read_newest_script(struct repair *r, struct past_script *script, stru
     }
     rc = rc == 1 ? past_script_read(r->span.data, last.script, script, e) : rc;
     r->span.last = (struct span_batch){last.index, last.number, last.time_ms};
-    past_batch_deinit(&last);
     return rc;
 }
 
 static int find_edits(struct repair *r, struct error *e)
 {
-    struct journal_reader journal;
+    OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
     journal_reader_open(&journal, r->span.folder, r->span.first.index);
     int rc = 1;
@@ -50,7 +49,6 @@ static int find_edits(struct repair *r, struct error *e)
                                              (int)remark.size, remark.data));
         }
     }
-    journal_reader_close(&journal);
     if (rc >= 0 && r->options.skips_edits && r->edits.count == 0) {
         return error_set(e, MILL_EINVAL,
                          "--skip-edits: state was not edited after batch %" PRIu64
@@ -62,13 +60,12 @@ static int find_edits(struct repair *r, struct error *e)
 
 static int make_folder(struct repair *r, struct error *e)
 {
-    struct checkpoints list = {0};
+    OWNED_CHECKPOINTS list = {0};
     r->folder = text_path(r->span.folder, "takeover");
     OWNED char *rows = text_path(r->folder, TAKEOVER_ROWS_FOLDER);
     OWNED char *unsent = text_path(r->folder, UNSENT_FOLDER);
     int rc = checkpoints_read(r->span.folder, &list, e);
     uint64_t store_id = list.count > 0 ? list.items[0].store_id : 0;
-    checkpoints_clear(&list);
     rc = rc == 0 ? disk_make_folder(&disk_real, rows, e) : rc;
     rc = rc == 0 ? disk_make_folder(&disk_real, unsent, e) : rc;
     if (rc == 0 && r->options.rebuild != NULL) {

@@ -156,7 +156,7 @@ static int add_note(const char *folder, const struct takeover_plan *plan, uint64
                     struct error *e)
 {
     struct journal_writer w;
-    struct past_batch b;
+    OWNED_PAST_BATCH b;
     journal_writer_init(&w, folder);
     past_batch_init(&b);
     int rc = journal_recover(&w, NULL, NULL, &b, e);
@@ -165,7 +165,6 @@ static int add_note(const char *folder, const struct takeover_plan *plan, uint64
         rc = journal_add(&w, &b, e);
         rc = rc == 0 ? journal_flush(&w, e) : rc;
     }
-    past_batch_deinit(&b);
     journal_writer_deinit(&w);
     return rc < 0 ? rc : 0;
 }
@@ -173,7 +172,7 @@ static int add_note(const char *folder, const struct takeover_plan *plan, uint64
 static int prepare_note(const struct job *job, const struct takeover_plan *plan, uint64_t number,
                         struct error *e)
 {
-    struct past_batch b;
+    OWNED_PAST_BATCH b;
     past_batch_init(&b);
     int rc = journal_last(job->data->path, &b, e);
     if (rc == 1) {
@@ -183,19 +182,17 @@ static int prepare_note(const struct job *job, const struct takeover_plan *plan,
     } else if (rc == 0) {
         rc = error_set(e, MILL_EREFUSED, "the job has dropped its past meanwhile");
     }
-    past_batch_deinit(&b);
     return rc;
 }
 
 /* Take the times from the journal's last batch: the store lacks those of unstored batches. */
 static int take_times(const struct data_folder *d, struct epoch_record *record, struct error *e)
 {
-    struct past_batch last;
+    OWNED_PAST_BATCH last;
     past_batch_init(&last);
     int rc = journal_last(d->path, &last, e);
     record->time_ms = rc == 1 ? last.time_ms : d->last.time_ms;
     record->clock_ms = rc == 1 ? last.clock_ms : d->last.clock_ms;
-    past_batch_deinit(&last);
     return rc < 0 ? rc : 0;
 }
 

@@ -59,7 +59,7 @@ static bool is_used(const struct graph *g, const char *folder)
 /* The first start that is not refused removes waiting/. The folders are the job's from then on. */
 int restored_resync_folders(struct job *job, struct error *e)
 {
-    struct texts folders = {NULL, 0};
+    OWNED_TEXTS folders = {NULL, 0};
     int rc = disk_has(&job->data->disk, job->data->path, WAITING_FOLDER, e);
     rc = rc == 1 ? target_each(job->data->store, add_folder, &folders, e) : rc;
     for (uint32_t i = 0; i < folders.count && rc >= 0; i++) {
@@ -68,7 +68,6 @@ int restored_resync_folders(struct job *job, struct error *e)
                 resync_folder(&job->env, folders.items[i], true, has_received_input(job->graph), e);
         }
     }
-    texts_clear(&folders);
     return rc < 0 ? rc : 0;
 }
 
