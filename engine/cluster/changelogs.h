@@ -38,8 +38,7 @@ struct changelogs {
 
 /**
  * Create a job's changelogs. Their replicas are not loaded yet.
- * @param result  out: owned by the caller
- * @return 0
+ * @owns the caller
  */
 struct changelogs *changelogs_create(const struct job *job);
 /** @param all  may be NULL */

@@ -37,7 +37,6 @@ struct cluster_status {
 /**
  * Copy what the status needs from a job; only the share is borrowed. Always call
  * cluster_status_deinit.
- * @return as changelogs_create
  */
 void cluster_status_init(struct cluster_status *c, const struct job *job);
 void cluster_status_deinit(struct cluster_status *c);

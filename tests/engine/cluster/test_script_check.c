@@ -27,9 +27,8 @@ static void a_new_state_needs_an_empty_changelog(void **state)
     struct exchange_world *w = *state;
     const struct job *job = open_job(w, "messages:key_by(tostring):update_state_by_key("
                                         "function() end):to_stdout()");
-    struct changelogs *logs = NULL;
+    struct changelogs *logs = changelogs_create(job);
     struct error e;
-    logs = changelogs_create(job);
     assert_non_null(logs);
     mock.topic_create(w->kafka->cluster, logs->items[1].topic, 1, 1);
     assert_int_equal(script_check_topics(job, &e), 0);
