@@ -64,6 +64,7 @@ uint64_t memory_allocation_count(void);
 
 struct arena_block;
 
+/** All zero is an empty arena. */
 struct arena {
     struct arena_block *blocks; /**< newest first */
     char *at;                   /**< next free byte of the newest block */
@@ -73,6 +74,8 @@ struct arena {
 
 void arena_init(struct arena *a);
 void arena_deinit(struct arena *a);
+/** A local arena that is freed at the end of its block: OWNED_ARENA arena = {0}; */
+#define OWNED_ARENA __attribute__((cleanup(arena_deinit))) struct arena
 /** For arena_alloc: allocate in a new block. */
 void *arena_grow(struct arena *a, size_t size) __attribute__((returns_nonnull));
 

@@ -14,9 +14,8 @@ static void read_form(const char *type, struct slice body)
 {
     OWNED_BUFFER json = {.max = 64 * body.size + 64};
     OWNED_BUFFER lines = {.max = json.max};
-    struct form form;
+    struct form form = {0};
     size_t at = 0;
-    form_init(&form);
     if (form_is_body(type, body) && form_read(&form, type, body) == NULL) {
         form_to_json(&form, NULL, &json);
         bool is_payload = form.count == 1 && slice_is(form.fields[0].name, "payload");

@@ -68,7 +68,6 @@ static int open_web(void **self, const struct settings *settings, const atomic_b
                     struct error *e)
 {
     struct web *w = *self = memory_zero(1, sizeof *w);
-    arena_init(&w->arena);
     w->concurrency = (uint32_t)settings_count(settings, "concurrency");
     w->timeout_ms = (int64_t)settings_count(settings, "timeout");
     w->is_stopped = is_stopped;

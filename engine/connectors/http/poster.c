@@ -16,7 +16,6 @@
 
 int poster_connect(struct poster *p, struct error *e)
 {
-    arena_init(&p->arena);
     return http_settings_open(&p->client, &p->remote->base.graph->settings, &p->arena, e);
 }
 

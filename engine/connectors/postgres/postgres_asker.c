@@ -50,7 +50,6 @@ static int open_database(void **self, const struct settings *settings,
     d->begin = text_format("BEGIN READ ONLY; SET LOCAL standard_conforming_strings = on; "
                            "SET LOCAL statement_timeout = %d",
                            timeout_ms < INT32_MAX ? (int)timeout_ms : INT32_MAX);
-    arena_init(&d->arena);
     return 0;
 }
 

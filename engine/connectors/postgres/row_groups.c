@@ -133,7 +133,6 @@ void row_groups_init(struct row_groups *g, const struct columns *c,
                      bool has_fallbacks)
 {
     *g = (struct row_groups){0};
-    arena_init(&g->arena);
     struct row_group all = new_list(g, (size_t)(end - first));
     for (const struct row_batch_row *row = first; row < end; row++) {
         all.rows[all.count] = row;

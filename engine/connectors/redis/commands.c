@@ -80,7 +80,6 @@ void commands_init(struct commands *c, const struct settings *settings, bool is_
     c->needed_type = c->type->has_own_keys ? NULL : c->type->name;
     read_ttl(c, settings_count_or_zero(settings, "ttl"));
     keyset_init(&c->names, INT32_MAX, LIMIT_DATABASE_STEP_BYTES + ROW_TEXT_BYTES_MAX);
-    arena_init(&c->arena);
 }
 
 void commands_deinit(struct commands *c)

@@ -479,8 +479,6 @@ int multi_send(struct remote *r, const struct publication *p, uint64_t skipped, 
                         .kept.remote = r,
                         .kinds.max = SIZE_MAX / 2};
     commands_init(&s.commands, &r->base.graph->settings, p->manifest->is_keyed);
-    arena_init(&s.reasons);
-    arena_init(&s.origin_rows);
     int rc = 0;
     while (rc == 0 && s.first != NULL) {
         rc = watch_and_transact(&s, e);

@@ -158,10 +158,7 @@ static bool wait_after(struct download_lane *l, const struct error *e)
 
 static struct object_list empty_list(const struct downloader *d)
 {
-    struct object_list found = {.pattern = d->pattern};
-    file_list_init(&found.list);
-    found.list.by_name = d->by_name;
-    return found;
+    return (struct object_list){.pattern = d->pattern, .list.by_name = d->by_name};
 }
 
 /* A short failure repeats one page. After an outage the listing starts over, because its first

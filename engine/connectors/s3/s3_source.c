@@ -477,7 +477,6 @@ static int open_source(struct source *base, const struct source_options *o, stru
 {
     struct s3_source *s = of(base);
     struct file_watch *w = &s->known.watch;
-    arena_init(&s->arena);
     s->settings = settings_copy(&o->graph->settings, &s->arena);
     s->copies = object_copy_make_path(o->spill);
     file_watch_init(w, o->graph->target, settings_text(&s->settings, "pattern"));

@@ -15,12 +15,6 @@ static const char too_many[] = "the form has more than " TEXT_OF(FORM_FIELDS_MAX
 
 /* --- fields --- */
 
-void form_init(struct form *f)
-{
-    *f = (struct form){.count = 0};
-    arena_init(&f->arena);
-}
-
 void form_deinit(struct form *f)
 {
     memory_free(f->fields);

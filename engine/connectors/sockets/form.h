@@ -1,7 +1,7 @@
 /*
  * Forms, as browsers and many services post them, and other lists of names and values.
  *
- * The bytes may be anything. Pure. Owner: the caller of form_init.
+ * The bytes may be anything. Pure. Owner: whoever has the struct. All zero is an empty form.
  */
 #pragma once
 
@@ -25,7 +25,6 @@ struct form {
     struct arena arena;
 };
 
-void form_init(struct form *f);
 void form_deinit(struct form *f);
 /** Add a copy of a field. */
 void form_add(struct form *f, struct slice name, struct slice value);

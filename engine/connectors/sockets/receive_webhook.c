@@ -236,8 +236,7 @@ static bool unpack(struct receive_webhook *w, struct http_call *call, struct sli
 static bool convert_form(struct receive_webhook *w, struct http_call *call, struct slice body,
                          struct buffer *json)
 {
-    struct form form;
-    form_init(&form);
+    struct form form = {0};
     const char *wrong = form_read(&form, http_header(call, "Content-Type"), body);
     if (wrong != NULL) {
         webhook_refuse(w, call, 400, wrong);

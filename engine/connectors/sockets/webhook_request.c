@@ -105,8 +105,6 @@ void webhook_request_pack(const struct http_call *call, const struct webhook_cre
 {
     struct collector headers = {.credentials = c};
     struct collector query = {.credentials = c};
-    form_init(&headers.form);
-    form_init(&query.form);
     http_each_header(call, add_header, &headers);
     http_each_argument(call, add_argument, &query);
     const char *subject = http_subject(call);

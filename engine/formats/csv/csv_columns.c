@@ -262,8 +262,6 @@ static void keep_types(struct csv_columns *c, const struct csv_options *options)
 void csv_columns_init(struct csv_columns *c, const struct csv_options *options)
 {
     *c = (struct csv_columns){.renamed = -1};
-    arena_init(&c->made);
-    arena_init(&c->kept);
     buffer_init(&c->head, LIMIT_HEADER_BYTES);
     c->fields = memory_zero(LIMIT_COLUMNS_MAX, sizeof *c->fields);
     keep_types(c, options);

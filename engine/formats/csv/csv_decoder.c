@@ -239,12 +239,10 @@ static const char *split_watched(struct named_decoder *d, struct slice row,
 
 static void to_json(struct decoder *d, struct slice row, struct buffer *into)
 {
-    struct arena arena;
-    arena_init(&arena);
+    OWNED_ARENA arena = {0};
     of(d)->arena = &arena;
     named_decoder_to_json(d, row, into);
     of(d)->arena = NULL;
-    arena_deinit(&arena);
 }
 
 /* @return whether the names are wrong; if so, the decoder's reason is set */
@@ -523,7 +521,6 @@ static struct decoder *create_decoder(const struct format_options *all)
     c->base.unquote = csv_unquote;
     c->long_record = (struct record_scan){.pass = csv_scan_record, .dialect = &c->dialect};
     c->is_excel = options->is_excel;
-    csv_repeats_init(&c->repeats);
     named_decoder_init(&c->base);
     csv_columns_init(&c->columns, options);
     c->given = options->dialect;

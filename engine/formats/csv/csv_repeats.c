@@ -4,12 +4,6 @@
 
 #include "formats/csv/csv_comments.h"
 
-void csv_repeats_init(struct csv_repeats *r)
-{
-    *r = (struct csv_repeats){.title_count = 0};
-    arena_init(&r->arena);
-}
-
 void csv_repeats_deinit(struct csv_repeats *r)
 {
     arena_deinit(&r->arena);

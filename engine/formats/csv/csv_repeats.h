@@ -31,7 +31,6 @@ struct csv_repeats {
     struct arena arena;
 };
 
-void csv_repeats_init(struct csv_repeats *r);
 void csv_repeats_deinit(struct csv_repeats *r);
 
 /**

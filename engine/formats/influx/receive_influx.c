@@ -78,8 +78,7 @@ static bool creates_database(const struct http_call *call, struct slice body)
     const char *query = http_argument(call, "q");
     size_t size = strlen(CREATE_DATABASE);
     bool creates = false;
-    struct form form;
-    form_init(&form);
+    struct form form = {0};
     if (query != NULL) {
         form_add_encoded(&form, (struct slice){"q", 1}, slice_of(query));
     } else if (body.size > 0) {

@@ -110,11 +110,10 @@ static enum decoder_result read_row(struct decoder *decoder, struct slice row,
 
 static void to_json(struct decoder *d, struct slice rest, struct buffer *into)
 {
-    struct arena arena;
+    OWNED_ARENA arena = {0};
     struct logfmt_pair pair;
     const char *wrong = NULL;
     const char *comma = "";
-    arena_init(&arena);
     (void)!buffer_append_byte(into, '{');
     while (logfmt_take(&rest, &pair, &wrong)) {
         struct field field = field_of(of(d)->options, pair.key);
@@ -128,7 +127,6 @@ static void to_json(struct decoder *d, struct slice rest, struct buffer *into)
         }
     }
     (void)!buffer_append_byte(into, '}');
-    arena_deinit(&arena);
 }
 
 static void destroy(struct decoder *d)

@@ -15,7 +15,6 @@ struct mill_protobuf *mill_protobuf_create(const char *definition, size_t size)
     p->definition = memory_copy(definition, size);
     buffer_init(&p->text, 7 * LIMIT_RECORD_BYTES_MAX); /* as for other records: format/records.c */
     buffer_init(&p->encoded, LIMIT_RECORD_BYTES_MAX);
-    arena_init(&p->scratch);
     const char *name = p->definition + 1;
     size_t head = strlen(name) + 2;
     struct slice set = {p->definition + head, size - head};

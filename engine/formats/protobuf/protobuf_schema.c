@@ -468,8 +468,6 @@ int pb_schema_read(struct pb_schema *s, struct slice set, const char *name, bool
 {
     struct loader l = {.schema = s, .with_defaults = with_defaults};
     *s = (struct pb_schema){0};
-    arena_init(&s->arena);
-    arena_init(&l.arena);
     declare_files(&l, set);
     if (l.error.code == 0) {
         build_root(&l, name);

@@ -323,7 +323,6 @@ int kafka_client_open(struct kafka_client **client, const struct kafka_client_sp
     c->on_throttle = spec->on_throttle;
     c->context = spec->context;
     c->may_linger = spec->type == RD_KAFKA_CONSUMER && spec->context == NULL;
-    arena_init(&c->arena);
     c->settings = settings_copy(spec->settings, &c->arena);
     c->quiet_until_us = spec->is_quiet ? INT64_MAX : 0;
     pthread_mutex_init(&c->lock, NULL);

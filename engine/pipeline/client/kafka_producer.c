@@ -221,7 +221,6 @@ int kafka_producer_open(struct kafka_producer **producer, const struct kafka_pro
     }
     p->handle = kafka_client_handle(p->client);
     p->has_own_partitioner = settings_text(spec->settings, "kafka.partitioner") != NULL;
-    arena_init(&p->arena);
     p->is_stopped = spec->is_stopped;
     p->on_delivered = spec->on_delivered;
     p->context = spec->context;

@@ -148,8 +148,7 @@ void named_decoder_to_json(struct decoder *decoder, struct slice row, struct buf
     struct named_decoder *d = of(decoder);
     const char *reason = d->split(d, row, d->values);
     check(reason == NULL);
-    struct arena arena;
-    arena_init(&arena);
+    OWNED_ARENA arena = {0};
     (void)!buffer_append_byte(into, '{');
     bool is_first = true;
     for (uint32_t i = 0; i < d->field_count; i++) {
@@ -172,5 +171,4 @@ void named_decoder_to_json(struct decoder *decoder, struct slice row, struct buf
         is_first = false;
     }
     (void)!buffer_append_byte(into, '}');
-    arena_deinit(&arena);
 }

@@ -19,8 +19,6 @@ struct mill_records *records_create(struct decoder *decoder)
     r->rows = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->rows);
     r->faults = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->faults);
     r->non_finite = memory_alloc(LIMIT_CHUNK_RECORDS_MAX * sizeof *r->non_finite);
-    arena_init(&r->arena);
-    arena_init(&r->kept);
     buffer_init(&r->marked, SIZE_MAX / 2);
     return r;
 }

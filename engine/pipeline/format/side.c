@@ -43,7 +43,6 @@ struct mill_side *side_create_empty(const struct side_shape *shape, size_t bytes
     };
     keyset_init(&t->keys, KEYS_MAX, bytes_max);
     interval_maps_build(&t->maps, ADDRESS_FAMILIES, NULL, 0);
-    arena_init(&t->text);
     t->rows = t->all = memory_zero(1, sizeof *t->all);
     t->was_doubted = arena_alloc(&t->text, sizeof *t->was_doubted);
     atomic_init(t->was_doubted, false);

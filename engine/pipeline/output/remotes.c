@@ -15,7 +15,6 @@ void remotes_open(struct remotes *all, struct output *const *outputs, uint32_t c
                   const atomic_bool *is_stopped)
 {
     *all = (struct remotes){.is_stopped = is_stopped};
-    arena_init(&all->arena);
     for (uint32_t i = 0; i < count; i++) {
         if (outputs[i]->ops->remote != NULL) {
             add(all, outputs[i]);

@@ -43,7 +43,6 @@ static uint64_t hash_settings(const struct row_view *v, const char *const *names
 void row_view_open(struct row_view *v, const struct graph_output *output)
 {
     struct graph_output *o = &v->output;
-    arena_init(&v->arena);
     *o = *output;
     o->kind = keep(v, o->kind);
     o->label = keep(v, o->label);

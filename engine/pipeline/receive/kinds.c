@@ -49,7 +49,6 @@ static struct receiver *create(struct receivers *all, const struct graph_source 
     }
     x->ops = ops;
     x->all = all;
-    arena_init(&x->texts);
     x->settings = settings_copy(&g->settings, &x->texts);
     x->name = arena_copy(&x->texts, graph_source_name(g), strlen(graph_source_name(g)) + 1);
     x->wants_headers = settings_flag(&g->settings, "wants_headers");

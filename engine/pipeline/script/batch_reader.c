@@ -103,7 +103,6 @@ struct mill_batch_reader *mill_batch_open(struct mill_batch *b, uint32_t input)
     struct mill_batch_reader *r = memory_zero(1, sizeof *r);
     r->partition = b->part;
     if (b->is_open && (b->part != NULL || open_input(r, b, input) == 0)) {
-        arena_init(&r->arena);
         r->batch = b;
         r->next = b->readers;
         b->readers = r;

@@ -139,7 +139,6 @@ struct host *host_alloc(const struct host_options *options)
     h->tees = memory_zero(g->tee_count + 1, sizeof *h->tees);
     buffer_init(&h->key, LIMIT_KEY_BYTES_MAX);
     buffer_init(&h->value, LIMIT_RECORD_BYTES_MAX + KIB);
-    arena_init(&h->arena);
     h->splitters = memory_zero(g->splitter_count + 1, sizeof *h->splitters);
     for (uint32_t i = 0; i < g->splitter_count; i++) {
         splitter_init(&h->splitters[i], g->splitters[i].data, g->splitters[i].size);

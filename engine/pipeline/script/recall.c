@@ -23,7 +23,7 @@ int recall_script(const struct embedded_module *modules, const struct source_tex
                   bool is_foreign, struct recalled *r, struct error *e)
 {
     struct script_state lua;
-    arena_init(&r->arena);
+    *r = (struct recalled){0};
     int rc = script_state_open(&lua, &(struct lua_options){modules, LOAD_BYTES_MAX, true}, e);
     if (rc != 0) {
         return rc;

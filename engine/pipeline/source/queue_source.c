@@ -261,7 +261,6 @@ static int open_source(struct source *base, const struct source_options *o, stru
 {
     const char *name = graph_source_name(o->graph);
     struct queue_source *q = of(base);
-    arena_init(&q->arena);
     q->name = arena_copy(&q->arena, name, strlen(name) + 1);
     q->graph = o->graph;
     q->reader = o->graph->has_messages        ? &message_reader

@@ -6,9 +6,8 @@
 static struct known_file *list_one(struct known_objects *k, const char *key, uint32_t size,
                                    int64_t now_ms)
 {
-    struct file_list list;
+    struct file_list list = {0};
     struct error e;
-    file_list_init(&list);
     file_list_add(&list, &(struct listed_file){.identity.birth_ns = size, .size = size}, key);
     struct file_moment when = {.now_ms = now_ms, .elapsed_us = 1};
     assert_int_equal(known_objects_list(k, &list, &when, &e), 0);

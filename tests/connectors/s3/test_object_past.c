@@ -17,8 +17,7 @@ static void read_object(struct known_objects *k, const char *key, const char *te
 {
     struct file_registry *r = &k->watch.registry;
     uint32_t size = (uint32_t)strlen(text);
-    struct file_list list;
-    file_list_init(&list);
+    struct file_list list = {0};
     file_list_add(&list, &(struct listed_file){.identity.birth_ns = size, .size = size}, key);
     assert_int_equal(known_objects_list(k, &list, &(struct file_moment){.elapsed_us = 1}, NULL), 0);
     file_list_deinit(&list);

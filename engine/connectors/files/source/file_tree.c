@@ -429,7 +429,6 @@ static void end_poll(struct file_tree *t)
     t->part.count = t->keys.count = 0;
     bool by_name = w->list.by_name;
     file_list_deinit(&w->list);
-    file_list_init(&w->list);
     w->list.by_name = by_name;
     texts_clear(&w->to_search);
     const char *outage = folder_tree_refused(t->folders).outage;

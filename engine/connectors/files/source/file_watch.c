@@ -17,7 +17,6 @@ void file_watch_init(struct file_watch *w, const char *folder, const char *patte
         .folder = memory_text(folder),
         .pattern = memory_text(pattern == NULL ? "*" : pattern),
     };
-    file_list_init(&w->list);
 }
 
 static bool has_name(const struct texts *names, const char *name)

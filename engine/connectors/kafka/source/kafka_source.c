@@ -538,7 +538,6 @@ static int open_source(struct source *base, const struct source_options *o, stru
     s->reports = !source_is_captured(o) && o->share == NULL;
     s->share = o->share;
     s->note = o->share == NULL ? NULL : text_format(POSITIONS_NOTE, o->identity);
-    arena_init(&s->arena);
     int rc = s->share == NULL ? load_positions(s, o->store, e) : 0;
     return rc == 0 ? start_threads(s, o, e) : rc;
 }

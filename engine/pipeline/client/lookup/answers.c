@@ -27,7 +27,6 @@ void answers_init(struct answers *a, const struct settings *settings)
         .packed.max = LIMIT_RECORD_BYTES_MAX,
         .line.max = LIMIT_RECORD_BYTES_MAX + 1,
     };
-    arena_init(&a->arena);
 }
 
 void answers_deinit(struct answers *a)

@@ -50,7 +50,6 @@ int s3_open(struct s3 **client, const char *url, const struct settings *settings
     struct error why;
     struct s3 *c = memory_zero(1, sizeof *c);
     int64_t timeout_ms = (int64_t)settings_count_or_zero(settings, "s3.timeout_ms");
-    arena_init(&c->arena);
     c->settings = settings_copy(settings, &c->arena);
     c->stop = stop;
     c->timeout_ms = timeout_ms > 0 ? timeout_ms : TIMEOUT_MS_DEFAULT;

@@ -148,12 +148,9 @@ bool letter_has_row(struct slice line)
     if (line.size == 0 || memmem(line.data, line.size, name, sizeof name - 1) == NULL) {
         return false;
     }
-    struct arena arena;
+    OWNED_ARENA arena = {0};
     struct letter l;
-    arena_init(&arena);
-    bool has_row = letter_read(line, &arena, &l) && l.row.data != NULL;
-    arena_deinit(&arena);
-    return has_row;
+    return letter_read(line, &arena, &l) && l.row.data != NULL;
 }
 
 static uint64_t hash_slice(struct slice s)

@@ -16,7 +16,6 @@ struct table_row *table_row_create(struct table_layout *layout)
     struct table_row *r = memory_zero(1, sizeof *r);
     r->layout = layout;
     buffer_init(&r->padded, INT32_MAX);
-    arena_init(&r->arena);
     return r;
 }
 

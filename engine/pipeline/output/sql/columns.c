@@ -74,7 +74,6 @@ void columns_init(struct columns *c, const struct settings *settings)
     c->is_closed = settings_text(settings, "columns") != NULL;
     c->keeps_missing = says_keep(settings, "missing");
     c->keeps_nulls = c->keeps_missing || says_keep(settings, "nulls");
-    arena_init(&c->arena);
 }
 
 void columns_deinit(struct columns *c)

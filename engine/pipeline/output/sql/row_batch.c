@@ -24,7 +24,6 @@ void row_batch_init(struct row_batch *s, struct columns *columns, bool is_keyed)
         }
     }
     keyset_init(&s->keys, INT32_MAX, LIMIT_DATABASE_STEP_BYTES + ROW_TEXT_BYTES_MAX);
-    arena_init(&s->arena);
 }
 
 void row_batch_deinit(struct row_batch *s)

@@ -241,7 +241,6 @@ static void merge(struct row_view *v, struct slice earlier, struct slice later, 
     }
     bool was_deleted = deletes(v, earlier);
     struct fields f = {0};
-    arena_init(&f.arena);
     mill_json_raw(into, anew.data, was_deleted || is_anew(earlier) ? anew.size : 0);
     if (earlier.size > 0 && !was_deleted) {
         fields_add(&f, v, earlier, NULL);
@@ -268,7 +267,6 @@ static bool write_over(struct row_view *v, struct slice sent, struct slice wante
                        struct buffer *into)
 {
     struct fields f = {0};
-    arena_init(&f.arena);
     if (sent.size > 0 && !deletes(v, sent)) {
         fields_add(&f, v, sent, "null");
     }

@@ -305,8 +305,7 @@ static int write_epoch(struct transaction *t, struct publication one, struct err
 {
     struct outbox_rows rows;
     struct slice row;
-    struct arena arena;
-    arena_init(&arena);
+    OWNED_ARENA arena = {0};
     recall_checks(t, one.manifest, &arena);
     one.next = NULL;
     t->epoch = one.manifest->epoch;
@@ -318,7 +317,6 @@ static int write_epoch(struct transaction *t, struct publication one, struct err
     }
     rc = rc == 0 && t->row_batch.count > 0 ? write_row_batch(t, e) : rc;
     outbox_rows_close(&rows);
-    arena_deinit(&arena);
     return rc;
 }
 

@@ -420,7 +420,6 @@ int feed_run(struct host *h, struct feed *feed, struct error *e)
     struct slice rest = feed->text;
     struct slice text;
     int rc = 0;
-    arena_init(&f.arena);
     messages_init(&f.messages);
     memset(feed->verdicts, 0, sizeof feed->verdicts);
     for (; rc == 0 && letter_next_line(&rest, &text); f.number++) {

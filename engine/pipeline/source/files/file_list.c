@@ -20,12 +20,6 @@
 
 #define STAT_MASK (STATX_TYPE | STATX_NLINK | STATX_INO | STATX_SIZE | STATX_MTIME | STATX_BTIME)
 
-void file_list_init(struct file_list *l)
-{
-    *l = (struct file_list){0};
-    arena_init(&l->names);
-}
-
 void file_list_deinit(struct file_list *l)
 {
     arena_deinit(&l->names);

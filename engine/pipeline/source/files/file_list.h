@@ -5,7 +5,7 @@
  * place and rename it when it is complete. Subfolders are only named. A symbolic link to a file
  * counts as that file. Files are listed even if they cannot be opened.
  *
- * Owner: whoever called file_list_init. Listing again reuses the memory.
+ * Owner: whoever has the struct. All zero is an empty list. Listing again reuses the memory.
  */
 #pragma once
 
@@ -56,7 +56,6 @@ struct folder_rest {
 
 void folder_rest_deinit(struct folder_rest *rest);
 
-void file_list_init(struct file_list *l);
 void file_list_deinit(struct file_list *l);
 
 /**

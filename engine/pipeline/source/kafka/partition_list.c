@@ -23,7 +23,6 @@ static int fail(rd_kafka_resp_err_t code, const char *topic, struct error *e)
 struct partition_list *partition_list_create(void)
 {
     struct partition_list *s = memory_zero(1, sizeof *s);
-    arena_init(&s->names);
     return s;
 }
 

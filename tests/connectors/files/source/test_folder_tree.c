@@ -8,10 +8,9 @@
 /* Runs a round. @return whether it has listed the folder */
 static bool round_lists(struct folder_tree *t, const char *name)
 {
-    struct file_list list;
+    struct file_list list = {0};
     struct read_folder read;
     bool is_listed = false;
-    file_list_init(&list);
     (void)folder_tree_begin(t, false);
     while (folder_tree_read_next(t, &list, &read, NULL) == 1) {
         is_listed = is_listed || strcmp(read.name, name) == 0;

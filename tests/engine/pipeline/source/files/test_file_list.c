@@ -13,7 +13,6 @@ static int begin(void **state)
 {
     struct fixture *f = memory_zero(1, sizeof *f);
     f->folder = folder_create();
-    file_list_init(&f->list);
     *state = f;
     return 0;
 }
