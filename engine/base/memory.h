@@ -105,6 +105,23 @@ static inline char *arena_copy(struct arena *a, const void *bytes, size_t size)
     return p;
 }
 
+/** Like memory_copy: a NUL follows the bytes. */
+static inline char *arena_string(struct arena *a, const void *bytes, size_t size)
+{
+    char *p = (char *)arena_alloc(a, size + 1);
+    if (size > 0) {
+        memcpy(p, bytes, size);
+    }
+    p[size] = '\0';
+    return p;
+}
+
+/** A copy of a C string; NULL stays NULL. */
+static inline char *arena_text(struct arena *a, const char *text)
+{
+    return text == NULL ? NULL : arena_copy(a, text, strlen(text) + 1);
+}
+
 /**
  * Free all blocks but the newest, so that a steady load allocates nothing. The newest block is
  * freed too if it is larger than 1 MiB.

@@ -166,7 +166,7 @@ static int note_error(void *context, uint64_t command, struct error *e)
     }
     const char *reason = s->failure_count > 0 ? s->failures[s->failure_count - 1].reason : "";
     if (strcmp(reason, e->message) != 0) {
-        reason = arena_copy(&s->reasons, e->message, strlen(e->message) + 1);
+        reason = arena_text(&s->reasons, e->message);
     }
     s->failures =
         memory_room(s->failures, s->failure_count, &s->failure_capacity, sizeof *s->failures);

@@ -42,11 +42,7 @@ static int parse(struct parser p, struct slice json, const struct avro_type **ty
 static const char *text_of(struct parser p, struct slice json)
 {
     struct mill_cell cell = json_cell(json, &p.schema->arena);
-    if (cell.kind != MILL_STRING) {
-        return NULL;
-    }
-    char *text = memset(arena_alloc(&p.schema->arena, cell.len + 1), 0, cell.len + 1);
-    return memcpy(text, cell.ptr, cell.len);
+    return cell.kind == MILL_STRING ? arena_string(&p.schema->arena, cell.ptr, cell.len) : NULL;
 }
 
 /* @return -1 if `json` is not a whole number of at least 0 */
@@ -65,7 +61,7 @@ static const char *qualify(struct parser p, const char *name)
         return name;
     }
     OWNED char *full = text_format("%s.%s", p.namespace, name);
-    return arena_copy(&p.schema->arena, full, strlen(full) + 1);
+    return arena_text(&p.schema->arena, full);
 }
 
 static const struct avro_type *find_named(const struct avro_schema *schema, const char *name)
@@ -97,7 +93,7 @@ static int define(struct parser *p, struct slice json, struct avro_type *type)
     type->named_before = p->schema->last_named;
     p->schema->last_named = type;
 
-    char *own = arena_copy(&p->schema->arena, type->name, strlen(type->name) + 1);
+    char *own = arena_text(&p->schema->arena, type->name);
     char *dot = strrchr(own, '.');
     *(dot != NULL ? dot : own) = '\0';
     p->namespace = own;

@@ -10,10 +10,7 @@
 
 struct slice csv_columns_keep(struct csv_columns *c, struct slice text)
 {
-    char *copy = arena_alloc(&c->kept, text.size + 1);
-    memcpy(copy, text.data, text.size);
-    copy[text.size] = '\0';
-    return (struct slice){copy, text.size};
+    return (struct slice){arena_string(&c->kept, text.data, text.size), text.size};
 }
 
 static int32_t find_exact(const struct column_names *names, struct slice name)

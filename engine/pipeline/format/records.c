@@ -66,7 +66,7 @@ static void note_fault(struct mill_records *r, struct slice row)
     const char *reason = r->decoder->reason;
     r->faults[r->fault_count++] = (struct record_fault){
         .row = row,
-        .reason = arena_copy(&r->arena, reason, strlen(reason) + 1),
+        .reason = arena_text(&r->arena, reason),
     };
 }
 
@@ -76,7 +76,7 @@ static void note_unknown(struct mill_records *r, const char *text)
     r->unknown =
         memory_room(r->unknown, r->unknown_count, &r->unknown_capacity, sizeof *r->unknown);
     r->unknown[r->unknown_count++] = (struct record_unknown){
-        r->count, strcmp(last, text) == 0 ? last : arena_copy(&r->arena, text, strlen(text) + 1)};
+        r->count, strcmp(last, text) == 0 ? last : arena_text(&r->arena, text)};
 }
 
 /* Reads a row into the next cells of the columns. */

@@ -54,20 +54,14 @@ const struct output_ops *remotes_find_kind(const struct manifest *m)
     return *kind;
 }
 
-static const char *copy_text(struct arena *arena, struct slice text)
-{
-    OWNED char *ended = memory_copy(text.data, text.size);
-    return arena_copy(arena, ended, text.size + 1);
-}
-
 struct graph_output *remotes_describe(struct arena *arena, const struct manifest *m)
 {
     struct graph_output *g = arena_alloc(arena, sizeof *g);
     *g = (struct graph_output){
         .kind = remotes_find_kind(m)->name,
-        .label = copy_text(arena, m->label),
-        .format = copy_text(arena, m->part),
-        .target = copy_text(arena, m->folder),
+        .label = arena_string(arena, m->label.data, m->label.size),
+        .format = arena_string(arena, m->part.data, m->part.size),
+        .target = arena_string(arena, m->folder.data, m->folder.size),
         .detail = "",
         .is_keyed = m->is_keyed,
     };

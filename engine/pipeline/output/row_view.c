@@ -10,11 +10,6 @@
 
 /* --- a view --- */
 
-static const char *keep(struct row_view *v, const char *text)
-{
-    return text == NULL ? NULL : arena_copy(&v->arena, text, strlen(text) + 1);
-}
-
 static uint64_t hash_text(const char *text, uint64_t hash)
 {
     return hash_bytes_seeded(text == NULL ? "" : text, text == NULL ? 0 : strlen(text), hash + 1);
@@ -44,11 +39,11 @@ void row_view_open(struct row_view *v, const struct graph_output *output)
 {
     struct graph_output *o = &v->output;
     *o = *output;
-    o->kind = keep(v, o->kind);
-    o->label = keep(v, o->label);
-    o->format = keep(v, o->format);
-    o->target = keep(v, o->target);
-    o->detail = keep(v, o->detail);
+    o->kind = arena_text(&v->arena, o->kind);
+    o->label = arena_text(&v->arena, o->label);
+    o->format = arena_text(&v->arena, o->format);
+    o->target = arena_text(&v->arena, o->target);
+    o->detail = arena_text(&v->arena, o->detail);
     o->settings = settings_copy(&o->settings, &v->arena);
     v->effect = v->ops->effect;
     v->place = v->ops->of_place == NULL

@@ -50,7 +50,7 @@ static struct receiver *create(struct receivers *all, const struct graph_source 
     x->ops = ops;
     x->all = all;
     x->settings = settings_copy(&g->settings, &x->texts);
-    x->name = arena_copy(&x->texts, graph_source_name(g), strlen(graph_source_name(g)) + 1);
+    x->name = arena_text(&x->texts, graph_source_name(g));
     x->wants_headers = settings_flag(&g->settings, "wants_headers");
     x->source = source;
     x->log = receiver_source_log(source);

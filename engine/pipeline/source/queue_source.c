@@ -261,7 +261,7 @@ static int open_source(struct source *base, const struct source_options *o, stru
 {
     const char *name = graph_source_name(o->graph);
     struct queue_source *q = of(base);
-    q->name = arena_copy(&q->arena, name, strlen(name) + 1);
+    q->name = arena_text(&q->arena, name);
     q->graph = o->graph;
     q->reader = o->graph->has_messages        ? &message_reader
                 : graph_has_frames(o->graph)  ? &frame_reader

@@ -103,10 +103,7 @@ void section_each_partition(const struct section *s, source_partition_fn fn, voi
 
 static void add_block(struct section *s, struct recorded_block b, struct slice name)
 {
-    char *text = arena_alloc(&s->arena, name.size + 1);
-    memcpy(text, name.data, name.size);
-    text[name.size] = '\0';
-    b.block.partition_name = text;
+    b.block.partition_name = arena_string(&s->arena, name.data, name.size);
     b.block.order &= SEQUENCE_MASK;
     b.block.reader = NULL;
     b.block.input = NULL;

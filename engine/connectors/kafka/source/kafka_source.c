@@ -525,7 +525,7 @@ static int start_threads(struct kafka_source *s, const struct source_options *o,
     struct source_options lasting = *o;
     s->kept.settings = settings_copy(&o->graph->settings, &s->arena);
     lasting.graph = &s->kept;
-    lasting.label = s->label = arena_copy(&s->arena, o->label, strlen(o->label) + 1);
+    lasting.label = s->label = arena_text(&s->arena, o->label);
     int rc = discovery_open(&lasting, s->begun != s->shards, &s->discovery, e);
     return rc == 0 ? fetcher_open(&lasting, &s->block_queue.fetcher, e) : rc;
 }

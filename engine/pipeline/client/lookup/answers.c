@@ -62,7 +62,7 @@ static const char *keep_reason(struct answers *a, const char *reason)
     for (char *at = hidden; *at != '\0'; at++) {
         *at = iscntrl((unsigned char)*at) ? (char)' ' : *at;
     }
-    return arena_copy(&a->arena, hidden, strlen(hidden) + 1);
+    return arena_text(&a->arena, hidden);
 }
 
 struct answer *answers_fail(struct answers *a, uint32_t i, const char *reason)

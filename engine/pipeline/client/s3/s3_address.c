@@ -15,7 +15,7 @@ static bool has_only(const char *text, const char *letters)
 /* @param text  taken */
 static const char *keep(struct arena *arena, char *text)
 {
-    const char *kept = arena_copy(arena, text, strlen(text) + 1);
+    const char *kept = arena_text(arena, text);
     memory_free(text);
     return kept;
 }

@@ -21,13 +21,7 @@ static struct slice bytes_of(struct slice json, struct arena *arena)
 static const char *text_of(struct slice json, struct arena *arena)
 {
     struct slice bytes = bytes_of(json, arena);
-    if (bytes.data == NULL) {
-        return NULL;
-    }
-    char *text = arena_alloc(arena, bytes.size + 1);
-    memcpy(text, bytes.data, bytes.size);
-    text[bytes.size] = '\0';
-    return text;
+    return bytes.data == NULL ? NULL : arena_string(arena, bytes.data, bytes.size);
 }
 
 static struct slice decode(struct slice json, struct arena *arena)

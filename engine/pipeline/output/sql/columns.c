@@ -99,21 +99,14 @@ struct column *columns_find(const struct columns *c, struct slice name)
     return similar;
 }
 
-static char *keep(struct columns *c, struct slice text)
-{
-    char *copy = arena_alloc(&c->arena, text.size + 1);
-    memcpy(copy, text.data, text.size);
-    copy[text.size] = '\0';
-    return copy;
-}
-
 static struct column *add(struct columns *c, struct slice name)
 {
     if (c->count == LIMIT_TABLE_COLUMNS_MAX) {
         return NULL;
     }
     struct column *column = &c->items[c->count++];
-    *column = (struct column){.name = {keep(c, name), name.size}, .fallback = ""};
+    *column = (struct column){.name = {arena_string(&c->arena, name.data, name.size), name.size},
+                              .fallback = ""};
     column->type = column_is_of_window(column) ? COLUMN_TIME : COLUMN_UNKNOWN;
     column->element = COLUMN_UNKNOWN;
     const char *zone = column_is_of_window(column) ? settings_text(c->settings, "zone") : NULL;
@@ -232,9 +225,9 @@ void columns_learn(struct columns *c, char *const *about)
         column = add(c, slice_of(about[0]));
     }
     if (column != NULL) {
-        column->sql_type = keep(c, slice_of(about[1]));
+        column->sql_type = arena_text(&c->arena, about[1]);
         column->type = type_of(about[2]);
-        column->fallback = keep(c, slice_of(about[3]));
+        column->fallback = arena_text(&c->arena, about[3]);
         column->traits = traits_of(about[4]);
         const char *fields = strstr(about[4], "fields=");
         column->interval_fields =
@@ -249,8 +242,7 @@ void columns_learn(struct columns *c, char *const *about)
 /* Returns a copy of a setting, for strsep; NULL if the setting is missing. */
 static char *lines_of(struct columns *c, const char *setting)
 {
-    const char *text = settings_text(c->settings, setting);
-    return text == NULL ? NULL : keep(c, slice_of(text));
+    return arena_text(&c->arena, settings_text(c->settings, setting));
 }
 
 static int declare_key(struct columns *c, const char *name, struct error *e)
@@ -345,7 +337,7 @@ int columns_declare(struct columns *c, const char *written, struct error *e)
         imply_unit(c, &c->items[i]);
         rc = check_zone(c, &c->items[i], e);
     }
-    for (char *rest = keep(c, slice_of(written)); !c->is_closed && rest != NULL;) {
+    for (char *rest = arena_text(&c->arena, written); !c->is_closed && rest != NULL;) {
         struct column *column = columns_find(c, slice_of(strsep(&rest, "\n")));
         if (column != NULL) {
             mark_written(column);

@@ -54,7 +54,7 @@ void row_batch_refuse(struct row_batch *s, struct row_batch_row *row, const char
                       bool is_misfit)
 {
     if (row->refusal == NULL) {
-        row->refusal = arena_copy(&s->arena, reason, strlen(reason) + 1);
+        row->refusal = arena_text(&s->arena, reason);
         s->misfits += is_misfit;
     }
 }

@@ -88,7 +88,7 @@ bool file_list_shows(const char *name, const char *pattern)
 void file_list_add(struct file_list *l, struct listed_file *file, const char *name)
 {
     l->files = memory_room(l->files, l->count, &l->capacity, sizeof *l->files);
-    file->name = arena_copy(&l->names, name, strlen(name) + 1);
+    file->name = arena_text(&l->names, name);
     l->files[l->count++] = *file;
 }
 
@@ -103,7 +103,7 @@ static int add_name(struct file_list *l, int folder_fd, const struct dirent *d, 
         return 0;
     }
     if (rc != 0 && errno == EACCES && d->d_type == DT_LNK) {
-        l->closed_link = arena_copy(&l->names, name, strlen(name) + 1);
+        l->closed_link = arena_text(&l->names, name);
         return 0;
     }
     if (rc != 0) {

@@ -35,7 +35,7 @@ void partition_list_add(struct partition_list *s, struct partition_list_entry en
 static int add_topic(const struct partition_list_request *r, const rd_kafka_metadata_topic_t *t,
                      struct partition_list *s, struct error *e)
 {
-    const char *name = arena_copy(&s->names, t->topic, strlen(t->topic) + 1);
+    const char *name = arena_text(&s->names, t->topic);
     if (t->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART) {
         s->missing = name;
         return 0;
