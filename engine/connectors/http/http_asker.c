@@ -33,13 +33,12 @@ struct slot {
 };
 
 struct web {
+    struct asker base;
     struct http_server server;
     struct arena arena; /* of `server` */
     struct http_pool *pool;
     struct slot *slots;
     uint32_t concurrency;
-    int64_t timeout_ms;
-    const atomic_bool *is_stopped;
     bool was_down; /* at the end of the last call */
 };
 
@@ -64,13 +63,11 @@ static int resolve_url(const struct web *w, char **template, struct error *e)
     return wrong == NULL ? rc : error_set(e, MILL_EINVAL, "%s", wrong);
 }
 
-static int open_web(void **self, const struct settings *settings, const atomic_bool *is_stopped,
-                    struct error *e)
+static int open_web(void *self, struct error *e)
 {
-    struct web *w = *self = memory_zero(1, sizeof *w);
+    struct web *w = self;
+    const struct settings *settings = w->base.settings;
     w->concurrency = (uint32_t)settings_count(settings, "concurrency");
-    w->timeout_ms = (int64_t)settings_count(settings, "timeout");
-    w->is_stopped = is_stopped;
     w->slots = memory_zero(w->concurrency, sizeof *w->slots);
     for (uint32_t i = 0; i < w->concurrency; i++) {
         w->slots[i].url.max = KEY_TEXT_BYTES_MAX;
@@ -93,7 +90,6 @@ static void close_web(void *self)
     }
     memory_free(w->slots);
     arena_deinit(&w->arena);
-    memory_free(w);
 }
 
 /* --- responses --- */
@@ -244,7 +240,7 @@ static void begin_key(struct round *r, struct slot *s)
         return;
     }
     s->request = (struct http_request){.location = s->url.data,
-                                       .timeout_ms = r->web->timeout_ms,
+                                       .timeout_ms = r->web->base.timeout_ms,
                                        .on_header = take_header,
                                        .context = s};
     s->route = (struct http_route){.url = s->url.data};
@@ -288,7 +284,7 @@ static int run(struct round *r, struct error *e)
     struct web *w = r->web;
     for (begin_keys(r); r->running > 0; begin_keys(r)) {
         uint32_t number = 0;
-        int rc = http_pool_wait(w->pool, w->is_stopped, &number, e);
+        int rc = http_pool_wait(w->pool, w->base.is_stopped, &number, e);
         if (rc == MILL_ESTOPPED) {
             for (uint32_t i = 0; i < w->concurrency; i++) {
                 http_route_deinit(&w->slots[i].route);
@@ -329,5 +325,8 @@ static int ask_web(void *self, struct answers *answers, struct error *e)
     return rc;
 }
 
-const struct asker_ops asker_http = {
-    .server = "http", .open = open_web, .close = close_web, .ask = ask_web};
+const struct asker_ops asker_http = {.server = "http",
+                                     .size = sizeof(struct web),
+                                     .open = open_web,
+                                     .close = close_web,
+                                     .ask = ask_web};

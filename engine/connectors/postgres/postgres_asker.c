@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "base/min_max.h"
 #include "connectors/postgres/postgres.h"
 #include "connectors/postgres/query_text.h"
 #include "pipeline/client/lookup/asker_ops.h"
@@ -16,8 +17,7 @@
 #define KEYS_BYTES (16 * MIB) /* in one statement */
 
 struct database {
-    const struct settings *settings;
-    const atomic_bool *is_stopped;
+    struct asker base;
     struct postgres *connection;
     char *begin; /* the statements that begin a transaction */
     char *oids;  /* of the parameters' types */
@@ -39,17 +39,13 @@ struct question {
     uint32_t count;
 };
 
-static int open_database(void **self, const struct settings *settings,
-                         const atomic_bool *is_stopped, struct error *e)
+static int open_database(void *self, struct error *e)
 {
     (void)e;
-    struct database *d = *self = memory_zero(1, sizeof *d);
-    d->settings = settings;
-    d->is_stopped = is_stopped;
-    uint64_t timeout_ms = settings_count(settings, "timeout");
+    struct database *d = self;
     d->begin = text_format("BEGIN READ ONLY; SET LOCAL standard_conforming_strings = on; "
                            "SET LOCAL statement_timeout = %d",
-                           timeout_ms < INT32_MAX ? (int)timeout_ms : INT32_MAX);
+                           (int)min_u64((uint64_t)d->base.timeout_ms, INT32_MAX));
     return 0;
 }
 
@@ -65,12 +61,10 @@ static void disconnect(void *self)
 static void close_database(void *self)
 {
     struct database *d = self;
-    disconnect(d);
     texts_clear(&d->types);
     arena_deinit(&d->arena);
     memory_free(d->statement);
     memory_free(d->begin);
-    memory_free(d);
 }
 
 /* --- the statement --- */
@@ -109,7 +103,7 @@ static int make_statement(struct database *d, const char *query, struct error *e
     }
     memory_free(d->statement);
     d->statement =
-        query_text_for_many(query, &d->types, settings_flag(d->settings, "has_all_rows"));
+        query_text_for_many(query, &d->types, settings_flag(d->base.settings, "has_all_rows"));
     OWNED char *unused = NULL;
     rc = postgres_describe(d->connection, d->statement, &unused, e);
     return rc == MILL_EIO ? error_prefix(e, "the query must be one SELECT: ") : rc;
@@ -117,7 +111,7 @@ static int make_statement(struct database *d, const char *query, struct error *e
 
 static int prepare(struct database *d, struct error *e)
 {
-    const char *query = settings_text(d->settings, "query");
+    const char *query = settings_text(d->base.settings, "query");
     OWNED char *oids = NULL;
     int rc = postgres_describe(d->connection, query, &oids, e);
     if (rc != 0) {
@@ -270,8 +264,9 @@ static int ask_keys(struct database *d, struct answers *answers, struct error *e
 static int ask_database(void *self, struct answers *answers, struct error *e)
 {
     struct database *d = self;
-    int rc =
-        d->connection == NULL ? postgres_open(&d->connection, d->settings, d->is_stopped, e) : 0;
+    int rc = d->connection == NULL
+                 ? postgres_open(&d->connection, d->base.settings, d->base.is_stopped, e)
+                 : 0;
     rc = rc == 0 ? postgres_run(d->connection, d->begin, NULL, 0, NULL, e) : rc;
     rc = rc == 0 ? prepare(d, e) : rc;
     rc = rc == 0 ? ask_keys(d, answers, e) : rc;
@@ -279,6 +274,7 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
 }
 
 const struct asker_ops asker_postgres = {.server = "postgres",
+                                         .size = sizeof(struct database),
                                          .open = open_database,
                                          .close = close_database,
                                          .ask = ask_database,

@@ -11,8 +11,7 @@
 #define PIPELINE_KEYS 1024 /* Redis holds the replies until we read them */
 
 struct database {
-    const struct settings *settings;
-    const atomic_bool *is_stopped;
+    struct asker base;
     const char *command;
     const char *key;
     bool is_member; /* `key` names one hash or sorted set, and is not a template */
@@ -24,13 +23,11 @@ struct database {
     uint32_t replies;
 };
 
-static int open_database(void **self, const struct settings *settings,
-                         const atomic_bool *is_stopped, struct error *e)
+static int open_database(void *self, struct error *e)
 {
     (void)e;
-    struct database *d = *self = memory_zero(1, sizeof *d);
-    d->settings = settings;
-    d->is_stopped = is_stopped;
+    struct database *d = self;
+    const struct settings *settings = d->base.settings;
     d->command = settings_text(settings, "command");
     d->key = settings_text(settings, "redis_key");
     d->is_member = strcmp(d->command, "HGET") == 0 || strcmp(d->command, "ZSCORE") == 0;
@@ -49,10 +46,8 @@ static void disconnect(void *self)
 static void close_database(void *self)
 {
     struct database *d = self;
-    disconnect(d);
     buffer_deinit(&d->name);
     buffer_deinit(&d->object);
-    memory_free(d);
 }
 
 /* --- replies --- */
@@ -158,7 +153,9 @@ static int ask_some(struct database *d, uint32_t *next, struct error *e)
 static int ask_database(void *self, struct answers *answers, struct error *e)
 {
     struct database *d = self;
-    int rc = d->connection == NULL ? redis_open(&d->connection, d->settings, d->is_stopped, e) : 0;
+    int rc = d->connection == NULL
+                 ? redis_open(&d->connection, d->base.settings, d->base.is_stopped, e)
+                 : 0;
     d->answers = answers;
     redis_take_replies(d->connection, take_reply, d);
     if (rc == 0 && answers->count == 0) { /* any name shows whether the command is allowed */
@@ -172,6 +169,7 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
 }
 
 const struct asker_ops asker_redis = {.server = "redis",
+                                      .size = sizeof(struct database),
                                       .open = open_database,
                                       .close = close_database,
                                       .ask = ask_database,

@@ -8,20 +8,17 @@
 #include "pipeline/data/json/json.h"
 
 struct database {
-    const struct settings *settings;
-    struct timeout timeout;
+    struct asker base;
     bool has_all_rows;
     struct sqlite *connection;
     struct buffer rows;
 };
 
-static int open_database(void **self, const struct settings *settings,
-                         const atomic_bool *is_stopped, struct error *e)
+static int open_database(void *self, struct error *e)
 {
     (void)e;
-    struct database *d = *self = memory_zero(1, sizeof *d);
-    d->settings = settings;
-    d->timeout = (struct timeout){INT64_MAX, is_stopped};
+    struct database *d = self;
+    const struct settings *settings = d->base.settings;
     d->has_all_rows = settings_flag(settings, "has_all_rows");
     d->rows.max = settings_count(settings, "answer_bytes_max");
     return 0;
@@ -37,9 +34,7 @@ static void disconnect(void *self)
 static void close_database(void *self)
 {
     struct database *d = self;
-    disconnect(d);
     buffer_deinit(&d->rows);
-    memory_free(d);
 }
 
 /* @return NULL, or what is wrong with the key */
@@ -94,16 +89,16 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
     struct database *d = self;
     struct sqlite3_stmt *query = NULL;
     int rc = d->connection == NULL
-                 ? sqlite_open_to_read(&d->connection, d->settings, d->timeout.is_stopped, e)
+                 ? sqlite_open_to_read(&d->connection, d->base.settings, d->base.is_stopped, e)
                  : 0;
     rc = rc == 0 ? sqlite_run(d->connection, "BEGIN", NULL, 0, NULL, e) : rc;
     /* This takes the lock and reads the schema, so a table that is gone is not a key's failure. */
     const char *first_read = "SELECT 1 FROM sqlite_master LIMIT 1";
     rc = rc == 0 ? sqlite_run(d->connection, first_read, NULL, 0, NULL, e) : rc;
-    const char *text = settings_text(d->settings, "query");
+    const char *text = settings_text(d->base.settings, "query");
     rc = rc == 0 ? sqlite_prepare_query(d->connection, text, &query, e) : rc;
     for (uint32_t i = 0; rc == 0 && i < answers->count && !answers_are_full(answers); i++) {
-        rc = timeout_check(&d->timeout, 0, e);
+        rc = timeout_check(&(struct timeout){INT64_MAX, d->base.is_stopped}, 0, e);
         if (rc == 0 && answers->items[i].kind == ANSWER_NOT_ASKED) {
             rc = ask_key(d, query, answers, i, e);
         }
@@ -113,6 +108,7 @@ static int ask_database(void *self, struct answers *answers, struct error *e)
 }
 
 const struct asker_ops asker_sqlite = {.server = "sqlite",
+                                       .size = sizeof(struct database),
                                        .open = open_database,
                                        .close = close_database,
                                        .ask = ask_database,

@@ -5,14 +5,6 @@
 #include "base/secret.h"
 #include "pipeline/client/lookup/asker_ops.h"
 
-struct asker {
-    const struct asker_ops *ops;
-    void *self;
-    int64_t timeout_ms;
-    bool is_connected; /* since an earlier call, so the server may have closed the connection */
-    struct answers answers;
-};
-
 static const struct asker_ops *find_ops(const char *server)
 {
     const struct asker_ops *const *kind = asker_kinds;
@@ -32,33 +24,38 @@ static int check_secret(const struct settings *settings, const char *name, struc
 int asker_open(struct asker **result, const struct settings *settings,
                const atomic_bool *is_stopped, struct error *e)
 {
-    struct asker *a = *result = memory_zero(1, sizeof *a);
-    a->ops = find_ops(settings_text(settings, "server"));
+    const struct asker_ops *ops = find_ops(settings_text(settings, "server"));
+    struct asker *a = *result = memory_zero(1, ops->size);
+    *a = (struct asker){.ops = ops, .settings = settings, .is_stopped = is_stopped};
     a->timeout_ms = (int64_t)settings_count(settings, "timeout");
     answers_init(&a->answers, settings);
-    int rc = a->ops->open(&a->self, settings, is_stopped, e);
+    int rc = ops->open(a, e);
     rc = rc == 0 ? check_secret(settings, "url", e) : rc;
     return rc == 0 ? check_secret(settings, "password", e) : rc;
 }
 
 void asker_close(struct asker *a)
 {
-    if (a != NULL) {
-        a->ops->close(a->self);
-        answers_deinit(&a->answers);
+    if (a == NULL) {
+        return;
     }
+    if (a->ops->disconnect != NULL) {
+        a->ops->disconnect(a);
+    }
+    a->ops->close(a);
+    answers_deinit(&a->answers);
     memory_free(a);
 }
 
 static int ask_once(struct asker *a, struct error *e)
 {
-    int rc = a->ops->ask(a->self, &a->answers, e);
+    int rc = a->ops->ask(a, &a->answers, e);
     if (a->ops->disconnect == NULL) {
         return rc;
     }
     a->is_connected = rc == 0;
     if (rc != 0) {
-        a->ops->disconnect(a->self);
+        a->ops->disconnect(a);
     }
     return rc;
 }

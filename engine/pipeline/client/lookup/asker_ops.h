@@ -7,16 +7,26 @@
 
 #include "pipeline/client/lookup/answers.h"
 
+/** First member of the struct of every kind, which the functions below get as `self`. */
+struct asker {
+    const struct asker_ops *ops;
+    const struct settings *settings;
+    const atomic_bool *is_stopped;
+    int64_t timeout_ms;
+    bool is_connected; /**< since an earlier call, so the server may have closed the connection */
+    struct answers answers;
+};
+
 struct asker_ops {
     const char *server; /**< the setting of that name */
-    /** As asker_open. @param self  out, also after a failure */
-    int (*open)(void **self, const struct settings *settings, const atomic_bool *is_stopped,
-                struct error *e);
+    size_t size;        /**< of the kind's struct */
+    /** As asker_open. After a failure, `close` is called. */
+    int (*open)(void *self, struct error *e);
     void (*close)(void *self);
     /** Answer the keys that are ANSWER_NOT_ASKED. Without any keys, check what asker_check says.
      *  @return 0, MILL_ESTOPPED, or the server's failure, which the remaining keys get */
     int (*ask)(void *self, struct answers *answers, struct error *e);
-    /** Drop the connection after a failure; NULL if the library does that. */
+    /** Drop the connection after a failure, and before `close`; NULL if the library does that. */
     void (*disconnect)(void *self);
 };
 
