@@ -620,55 +620,34 @@ int postgres_describe(struct postgres *p, const char *statement, char **oids, st
     return rc;
 }
 
-struct pair_reader {
-    postgres_pair_fn fn;
+struct row_reader {
+    postgres_row_fn fn;
     void *context;
 };
 
+/* In single-row mode, a result has at most one row. */
 static void hand_over(void *context, const PGresult *result)
 {
-    const struct pair_reader *reader = context;
-    for (int row = 0; row < pq.ntuples(result) && pq.nfields(result) == 2; row++) {
-        reader->fn(reader->context, pq.getvalue(result, row, 0), pq.getvalue(result, row, 1));
+    const struct row_reader *reader = context;
+    if (pq.ntuples(result) > 0) {
+        reader->fn(reader->context, result);
     }
 }
 
-int postgres_read_pairs(struct postgres *p, const char *statement, const struct texts *parameters,
-                        postgres_pair_fn fn, void *context, struct error *e)
+int postgres_read_rows(struct postgres *p, const char *statement, const char *const *parameters,
+                       uint32_t count, postgres_row_fn fn, void *context, struct error *e)
 {
-    send_one(p, statement, (const char *const *)parameters->items, parameters->count);
+    send_one(p, statement, parameters, count);
     note_sending(p, pq.setSingleRowMode(p->connection));
-    return read_each(p, hand_over, &(struct pair_reader){fn, context}, e);
+    return read_each(p, hand_over, &(struct row_reader){fn, context}, e);
 }
 
-struct typed_reader {
-    postgres_typed_fn fn;
-    void *context;
-    uint32_t *oids;
-};
-
-static void hand_over_typed(void *context, const PGresult *result)
+const char *postgres_row_value(const PGresult *row, int column)
 {
-    struct typed_reader *reader = context;
-    for (int row = 0; row < pq.ntuples(result) && pq.nfields(result) > 0; row++) {
-        uint32_t count = (uint32_t)pq.nfields(result) - 1;
-        if (reader->oids == NULL) {
-            reader->oids = memory_zero(count + 1, sizeof *reader->oids);
-            for (uint32_t i = 0; i < count; i++) {
-                reader->oids[i] = pq.ftype(result, (int)i + 1);
-            }
-        }
-        reader->fn(reader->context, pq.getvalue(result, row, 0), reader->oids, count);
-    }
+    return column < pq.nfields(row) ? pq.getvalue(row, 0, column) : "";
 }
 
-int postgres_read_typed(struct postgres *p, const char *statement, const struct texts *parameters,
-                        postgres_typed_fn fn, void *context, struct error *e)
+uint32_t postgres_row_type(const PGresult *row, int column)
 {
-    struct typed_reader reader = {fn, context, NULL};
-    send_one(p, statement, (const char *const *)parameters->items, parameters->count);
-    note_sending(p, pq.setSingleRowMode(p->connection));
-    int rc = read_each(p, hand_over_typed, &reader, e);
-    memory_free(reader.oids);
-    return rc;
+    return pq.ftype(row, column);
 }

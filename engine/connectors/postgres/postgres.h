@@ -15,7 +15,8 @@
 #include "pipeline/client/timeout.h"
 #include "pipeline/flow/settings.h"
 
-struct postgres; /* opaque */
+struct postgres;  /* opaque */
+struct pg_result; /* libpq's */
 
 /** @param settings  url, password and timeout
  *  @param result    out, also after a failure. @owns the caller, until postgres_close */
@@ -72,19 +73,16 @@ int postgres_collect(struct postgres *p, struct error *e);
  *  @param oids  out: the types of its parameters, as an array in SQL. @owns the caller */
 int postgres_describe(struct postgres *p, const char *statement, char **oids, struct error *e);
 
-/** Gets the two values of a row, with "" for NULL. They are borrowed for the call. */
-typedef void (*postgres_pair_fn)(void *context, const char *first, const char *second);
-/** Run a script's query with two columns, and hand over each row as it comes.
+/** The row is borrowed for the call. */
+typedef void (*postgres_row_fn)(void *context, const struct pg_result *row);
+/** Run a script's query, and hand over each row as it comes.
  *  @return MILL_EREJECTED also for what a function of the database raises */
-int postgres_read_pairs(struct postgres *p, const char *statement, const struct texts *parameters,
-                        postgres_pair_fn fn, void *context, struct error *e);
-
-/** Gets the first value of a row, and the types of the other columns. Both are borrowed. */
-typedef void (*postgres_typed_fn)(void *context, const char *first, const uint32_t *oids,
-                                  uint32_t count);
-/** Like postgres_read_pairs, for any number of columns. */
-int postgres_read_typed(struct postgres *p, const char *statement, const struct texts *parameters,
-                        postgres_typed_fn fn, void *context, struct error *e);
+int postgres_read_rows(struct postgres *p, const char *statement, const char *const *parameters,
+                       uint32_t count, postgres_row_fn fn, void *context, struct error *e);
+/** @param column  from 0 on  @return "" for NULL, and if there is no such column */
+const char *postgres_row_value(const struct pg_result *row, int column);
+/** @return the oid of a column's type; 0 if there is no such column */
+uint32_t postgres_row_type(const struct pg_result *row, int column);
 
 /** The code for an SQLSTATE of a statement that writes rows. There a trigger or a type can raise
  *  anything, so only errors that are known to pass are MILL_EDOWN. MILL_ELIMIT: it was cancelled.

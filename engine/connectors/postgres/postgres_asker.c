@@ -182,10 +182,11 @@ static char *make_array(const struct question *q, uint32_t parameter)
 
 /* --- asking --- */
 
-static void take_row(void *context, const char *number, const char *json)
+static void take_row(void *context, const struct pg_result *row)
 {
     const struct question *q = context;
-    unsigned long n = strtoul(number, NULL, 10);
+    unsigned long n = strtoul(postgres_row_value(row, 0), NULL, 10);
+    const char *json = postgres_row_value(row, 1);
     if (n < 1 || n > q->count || *json == '\0') {
         return;
     }
@@ -217,7 +218,8 @@ static int run_statement(struct database *d, struct question *q, struct error *e
     for (uint32_t i = 0; i < d->types.count; i++) {
         texts_add(&arrays, make_array(q, i));
     }
-    int rc = postgres_read_pairs(d->connection, d->statement, &arrays, take_row, q, e);
+    int rc = postgres_read_rows(d->connection, d->statement, (const char *const *)arrays.items,
+                                arrays.count, take_row, q, e);
     settle(q, rc == 0);
     return rc;
 }

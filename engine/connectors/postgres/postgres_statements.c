@@ -26,14 +26,16 @@ static void close_statements(void *self)
 }
 
 /* Numbers of the type `numeric` get the mark of a decimal. NaN and the infinities are strings. */
-static void add_json_line(void *lines, const char *json, const uint32_t *oids, uint32_t count)
+static void add_json_line(void *lines, const struct pg_result *row)
 {
     struct mill_cursor c;
     struct json_item item;
+    const char *json = postgres_row_value(row, 0);
     const char *copied = json;
     bool is_open = mill_json_begin(&c, json, strlen(json));
-    for (uint32_t i = 0; is_open && i < count && json_next_item(&c, &item); i++) {
-        bool is_numeric = oids[i] == OID_NUMERIC || oids[i] == OID_NUMERIC_ARRAY;
+    for (int column = 1; is_open && json_next_item(&c, &item); column++) {
+        uint32_t oid = postgres_row_type(row, column);
+        bool is_numeric = oid == OID_NUMERIC || oid == OID_NUMERIC_ARRAY;
         for (size_t n = 0; is_numeric && n < item.value.size; n++) {
             const char *at = item.value.data + n;
             if (strchr(":[,", at[-1]) != NULL && strchr("-0123456789", *at) != NULL) {
@@ -52,11 +54,7 @@ static int run_with_rows(struct postgres *p, const struct own_statement *s, stru
     OWNED char *query = text_format(
         "WITH q AS (%s\n) SELECT replace(row_to_json(q.*)::text, chr(10), ' '), q.* FROM q",
         s->text);
-    OWNED_TEXTS parameters = {0};
-    for (uint32_t i = 0; i < s->count; i++) {
-        texts_add(&parameters, memory_text(s->texts[i]));
-    }
-    return postgres_read_typed(p, query, &parameters, add_json_line, lines, e);
+    return postgres_read_rows(p, query, s->texts, s->count, add_json_line, lines, e);
 }
 
 static int run_without_rows(struct postgres *p, const struct own_statement *s, struct error *e)
