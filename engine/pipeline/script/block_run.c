@@ -590,7 +590,7 @@ static int give_header(struct host *h, struct source_reader *reader, uint64_t st
         head.size = d->head_size < head.size ? d->head_size : head.size;
         recent_records_note_header(h->options.recent, h->position.source, head);
     }
-    if (rc == 0 && start > 0 && d->header_mark != NULL) {
+    if (rc == 0 && start > 0 && d->header_mark != NULL && reader->ops->later_header != NULL) {
         rc = reader->ops->later_header(reader, d->header_mark, &later, e);
     }
     if (rc == 0 && later.size > 0) {

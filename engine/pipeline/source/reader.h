@@ -103,7 +103,7 @@ struct source_reader_ops {
      * requests. */
     struct slice (*request)(struct source_reader *r, uint64_t offset);
     /** While a piece is read: gets the last line before the block that begins with `mark`. Empty if
-     * there is no such line. */
+     * there is no such line. May be NULL. */
     int (*later_header)(struct source_reader *r, const char *mark, struct slice *line,
                         struct error *e);
 };

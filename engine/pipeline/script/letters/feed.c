@@ -90,16 +90,6 @@ static uint64_t line(struct source_reader *r, uint64_t offset)
     return 0;
 }
 
-static int later_header(struct source_reader *r, const char *mark, struct slice *text,
-                        struct error *e)
-{
-    (void)r;
-    (void)mark;
-    (void)e;
-    *text = (struct slice){NULL, 0};
-    return 0;
-}
-
 static const struct source_reader_ops plain_reader = {
     .size = sizeof(struct letter_reader),
     .begin = begin,
@@ -115,7 +105,6 @@ static const struct source_reader_ops reader_of_files = {
     .done = done,
     .head = head,
     .line = line,
-    .later_header = later_header,
 };
 
 /* --- letters from a source --- */
