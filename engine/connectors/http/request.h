@@ -27,18 +27,6 @@ struct request_range {
     size_t too_large;       /**< the server takes no body of this size; 0 if unknown */
 };
 
-/* A set of rows has a bit for each row of the manifest. */
-
-static inline void row_set_add(uint8_t *set, uint64_t row)
-{
-    set[row / 8] |= (uint8_t)(1U << (row % 8));
-}
-
-static inline bool row_set_has(const uint8_t *set, uint64_t row)
-{
-    return (set[row / 8] >> (row % 8) & 1) != 0;
-}
-
 /** Call request_close in any case. */
 int request_open(struct request *r, const struct publication *p, struct error *e);
 void request_close(struct request *r);

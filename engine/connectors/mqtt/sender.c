@@ -40,16 +40,6 @@ struct attempt {
     bool is_resumed; /* the last call has asked for later batches */
 };
 
-static bool has_bit(const uint8_t *bits, uint64_t n)
-{
-    return (bits[n / 8] >> n % 8 & 1) != 0;
-}
-
-static void set_bit(uint8_t *bits, uint64_t n)
-{
-    bits[n / 8] |= (uint8_t)(1 << n % 8);
-}
-
 static bool is_first_time(struct mqtt_sender *s, enum warning warning)
 {
     bool is_first = (s->said & warning) == 0;
@@ -174,7 +164,7 @@ static int load(struct attempt *a, struct error *e)
            a->reader.count < a->publication->manifest->row_count &&
            (rc = outbox_rows_next(&a->reader, &row, e)) == 1) {
         rc = 0;
-        if (!has_bit(a->s->settled, a->reader.count - 1)) {
+        if (!row_set_has(a->s->settled, a->reader.count - 1)) {
             (void)!buffer_append(&a->bytes, row.data, row.size); /* else read_item fails */
             a->loaded[count].row = a->reader.count - 1;
             ends[count++] = a->bytes.size;
@@ -193,7 +183,7 @@ static int load(struct attempt *a, struct error *e)
 /* Move `first` to the first row that waits. @return 1; 0: there is none; or an error */
 static int find_first(struct attempt *a, struct error *e)
 {
-    while (a->first < a->count && has_bit(a->s->settled, a->loaded[a->first].row)) {
+    while (a->first < a->count && row_set_has(a->s->settled, a->loaded[a->first].row)) {
         a->first++;
     }
     int rc = a->first < a->count ? 0 : load(a, e);
@@ -207,7 +197,7 @@ static int keep(struct attempt *a, const struct mqtt_flight_item *item, const ch
         text_format("topic %.*s: %s", (int)item->topic.size, item->topic.data, why);
     int rc = kept_rows_add(&a->kept, a->publication->manifest, item->row, item->payload, reason, e);
     if (rc == 0) {
-        set_bit(a->s->settled, item->row);
+        row_set_add(a->s->settled, item->row);
         mqtt_culprits_forget(&a->s->culprits);
         mqtt_pace_settled(&a->s->pace, clock_elapsed_us());
     }
@@ -233,7 +223,7 @@ static void fill_flight(struct attempt *a)
     uint32_t max = mqtt_pace_rows_max(&s->pace, window_of(a));
     f->count = 0;
     for (uint32_t i = a->first; i < a->count && f->count < max; i++) {
-        if (has_bit(s->settled, a->loaded[i].row)) {
+        if (row_set_has(s->settled, a->loaded[i].row)) {
             continue;
         }
         bool is_trusted = mqtt_culprits_trusts(&s->culprits, traits_of(&a->loaded[i]));
@@ -299,7 +289,7 @@ static int settle_flight(struct attempt *a, uint32_t *waiting, struct error *e)
         } else if (item->outcome != MQTT_TAKEN) {
             *waiting = *waiting < i ? *waiting : i;
         } else if (!must_repeat(a, i, *waiting)) {
-            set_bit(s->settled, item->row);
+            row_set_add(s->settled, item->row);
             mqtt_culprits_taken(&s->culprits, traits_of(item), false);
             taken++;
         }
@@ -315,7 +305,7 @@ static int settle_flight(struct attempt *a, uint32_t *waiting, struct error *e)
 
 static bool is_settled(const struct mqtt_sender *s, uint64_t epoch, uint64_t row)
 {
-    bool is_found = epoch == s->epoch && has_bit(s->settled, row);
+    bool is_found = epoch == s->epoch && row_set_has(s->settled, row);
     for (uint32_t i = 0; i < MQTT_WITNESSES_MAX && !is_found && epoch != s->epoch; i++) {
         is_found = s->witnesses[i].epoch == epoch && s->witnesses[i].row == row;
     }
@@ -339,7 +329,7 @@ static int probe(struct attempt *a, const struct mqtt_flight_item *item, uint64_
     if (!a->flight.is_retained) {
         row_counts_add_sent(&a->remote->counts, a->remote->base.graph, 1);
         if (epoch == s->epoch) {
-            set_bit(s->settled, item->row);
+            row_set_add(s->settled, item->row);
         } else {
             s->witnesses[s->witness_count++ % MQTT_WITNESSES_MAX] =
                 (struct mqtt_witness){epoch, item->row};
@@ -354,8 +344,8 @@ static bool is_candidate(uint8_t *seen, struct mqtt_row_traits row, uint64_t sus
 {
     uint64_t order = row.topic == suspect_topic ? (uint64_t)__builtin_clzll(row.size | 1) : 0;
     uint64_t bit = (row.topic + order) % SEARCH_BITS;
-    bool is_new = !has_bit(seen, bit);
-    set_bit(seen, bit);
+    bool is_new = !row_set_has(seen, bit);
+    row_set_add(seen, bit);
     return is_new;
 }
 
@@ -512,7 +502,7 @@ static void begin_batch(struct mqtt_sender *s, const struct manifest *m)
     s->settled = memory_zero(m->row_count / 8 + 1, 1);
     for (uint32_t i = 0; i < MQTT_WITNESSES_MAX; i++) {
         if (s->witnesses[i].epoch == m->epoch && s->witnesses[i].row < m->row_count) {
-            set_bit(s->settled, s->witnesses[i].row);
+            row_set_add(s->settled, s->witnesses[i].row);
         }
     }
 }

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/output/outbox_rows.h"
 #include "pipeline/output/row_fields.h"
 
 #define LINE_START "{\"row\":"
@@ -19,8 +20,8 @@ static char *folder_of(const struct kept_rows *k)
 /* Sets the row's bit. @return whether the bit was set already */
 static bool note_row(struct kept_rows *k, uint64_t row)
 {
-    bool had_row = (k->has_row[row / 8] >> row % 8 & 1) != 0;
-    k->has_row[row / 8] |= (uint8_t)(1 << row % 8);
+    bool had_row = row_set_has(k->has_row, row);
+    row_set_add(k->has_row, row);
     return had_row;
 }
 

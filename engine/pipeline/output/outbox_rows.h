@@ -26,3 +26,15 @@ void outbox_rows_close(struct outbox_rows *r);
 /** @param row  out: borrowed until the next call
  *  @return 1; 0 at the end; MILL_ECORRUPT, or a disk error */
 int outbox_rows_next(struct outbox_rows *r, struct slice *row, struct error *e);
+
+/* A set of rows has a bit for each row of the manifest. */
+
+static inline void row_set_add(uint8_t *set, uint64_t row)
+{
+    set[row / 8] |= (uint8_t)(1U << (row % 8));
+}
+
+static inline bool row_set_has(const uint8_t *set, uint64_t row)
+{
+    return (set[row / 8] >> (row % 8) & 1) != 0;
+}

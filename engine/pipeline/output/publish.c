@@ -201,7 +201,6 @@ void publisher_backlog(struct publisher *p, uint32_t index, struct output_backlo
         .rows = l->rows + (l->remote != NULL && l->batches > 0 ? l->remote->open_rows : 0),
         .bytes = l->bytes,
         .bytes_max = l->bytes_max,
-        .oldest_epoch = l->batches > 0 ? l->first_epoch : 0,
         .oldest_time_ms = l->batches > 0 ? l->first_time_ms : 0,
         .is_full = lane_is_full(l),
         .drops_oldest = l->drops_oldest,

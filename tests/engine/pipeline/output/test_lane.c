@@ -205,7 +205,7 @@ static void a_long_outage_costs_no_memory_and_ends_in_few_transactions(void **st
     assert_in_range(x.p.lanes[0]->loaded_count, 1, 64);
     assert_in_range(x.batch_bytes, 1, 2 * KIB);
     struct output_backlog b = backlog_of(&x, 0);
-    assert_true(b.is_down && !b.is_full && b.rows == 3000 && b.oldest_epoch == 1);
+    assert_true(b.is_down && !b.is_full && b.rows == 3000 && x.p.lanes[0]->first_epoch == 1);
     assert_string_equal(b.reason, "out: down");
     stop(&x);
     start(&x);
