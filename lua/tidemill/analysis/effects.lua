@@ -23,7 +23,7 @@ local M = {}
 ---@field changes_tables boolean? it may change a table that it has not made
 ---@field reads_clock boolean?
 ---@field reads_side_table boolean?
----@field reads_sample boolean? it reads a table so large that only some members were looked at
+---@field sampled table<table, true> the tables of which only some members were looked at
 ---@field prints boolean?
 ---@field is_complete boolean otherwise the code is too large, and the call may do more
 ---@field frames tidemill.Frame[] for analyses that need more; none for a function of the library
@@ -99,7 +99,6 @@ end
 ---@param object tidemill.Object
 local function note_loaded(effects, object)
    effects.reads_side_table = effects.reads_side_table or object.is_side_table
-   effects.reads_sample = effects.reads_sample or object.is_sample
    for _, value in ipairs(object.values) do
       local effect = library.effect_of(value)
       effects.reads_clock = effects.reads_clock or effect.reads_clock
@@ -112,7 +111,7 @@ end
 ---@return tidemill.CallEffects
 function M.of(f)
    local effects = { outer = {}, doubted = {}, written = {}, changes = {}, keeps = {}, frames = {},
-      is_complete = true }
+      sampled = {}, is_complete = true }
    local seen = {}
    if library.is_of_script(f) then effects.frames, effects.is_complete = frames.of(f) end
    effects.changes_tables, effects.may_be_outer = not effects.is_complete, not effects.is_complete
@@ -120,6 +119,9 @@ function M.of(f)
       for _, site in ipairs(frame.sites) do
          if site.change then note_change(effects, site, seen) end
          for _, object in ipairs(site.results[1] or {}) do note_loaded(effects, object) end
+         for _, part in pairs(site.parts) do
+            for _, t in ipairs(part.sampled or {}) do effects.sampled[t] = true end
+         end
       end
    end
    return effects

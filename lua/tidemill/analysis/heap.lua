@@ -37,6 +37,7 @@ M.ANY = ANY
 ---@field may_be_table boolean? with a variable; a coroutine counts too
 ---@field is_side_table boolean?
 ---@field is_sample boolean? it is a member of a large table, or a part of one; it may be any value
+---@field sampled tidemill.Set? the large tables that it is a member of
 ---@field parent tidemill.Object? with a variable: the object that it was first read from
 ---@field site tidemill.Site? where that happened
 
@@ -134,7 +135,8 @@ local function note_member(part, t, key)
       if count == MEMBERS_MAX or count > 0 and #part.values >= MEMBERS_MAX then
          if type(value) == "function" then M.overflows = M.overflows + 1 end
          M.note(part, nil)
-         part.is_sample = true
+         part.is_sample, part.sampled = true, part.sampled or {}
+         insert(part.sampled, t)
          break
       end
       if type(own_key) == "table" then M.note(part, own_key) end

@@ -137,8 +137,8 @@ local function room_after(value, room)
    return room
 end
 
---- The tables and functions that a function can reach.
----@param f function
+--- The tables and functions that a function or a table can reach.
+---@param f function|table
 ---@param skips_rows boolean? leave out the rows, and take any number of the others
 ---@return table<any, true>
 ---@return boolean is_complete otherwise they are too many
@@ -194,17 +194,25 @@ local function has_writer(reached)
    return false
 end
 
---- Whether it is tame, or would be if its tables were fewer. Where the analysis has seen only a
---- sample of a table, the other members must lead to no further function.
+--- Whether a call may change a variable. If the analysis has seen only a sample of a table, it may
+--- have missed the call of any function that this table leads to.
+---@param found tidemill.CallEffects
+---@return boolean
+local function may_change_outer(found)
+   if found.may_be_outer then return true end
+   for value in pairs((reach(found.sampled, true))) do
+      if library.is_of_script(value) or library.effect_of(value) ~= library.UNKNOWN then
+         return true
+      end
+   end
+   return false
+end
+
+--- Whether it is tame, or would be if its tables were fewer.
 ---@return boolean
 function Summary:only_reads()
-   if not self.f or self:effects().may_be_outer then return false end
-   local reached, followed = reach(self.f, true), {}
-   for _, frame in ipairs(self:effects().frames) do followed[frame.callee.code] = true end
-   for value in pairs(self:effects().reads_sample and reached or {}) do
-      if library.is_of_script(value) and not followed[value] then return false end
-   end
-   return not has_writer(reached)
+   if not self.f or may_change_outer(self:effects()) then return false end
+   return not has_writer((reach(self.f, true)))
 end
 
 --- A function is *tame* if it surely changes no variable. Then its arguments and results do not
@@ -214,7 +222,9 @@ end
 ---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
 function Summary:tame()
    local prints, reached = false, self:reach()
-   if not self.reaches_all or has_writer(reached) or self:effects().may_be_outer then return nil end
+   if not self.reaches_all or has_writer(reached) or may_change_outer(self:effects()) then
+      return nil
+   end
    for value in pairs(reached) do
       prints = prints or library.is_of_script(value) and names_print(value)
    end

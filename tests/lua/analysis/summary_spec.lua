@@ -43,6 +43,17 @@ describe("a function is tame", function()
       end
    end)
 
+   it("with a large table of data, but not with a function anywhere in that table", function()
+      local text = "local T, t = {}, {} for i = 1, 2000 do T[i] = %s end T[2000] = %s "
+         .. "return function(v) local f = T[v.k]%s return f(t, v) end"
+      local put = "function(into, v) into[1] = v end"
+      assert.is_true(is_tame(compile(text:format("i", "'last'", ""))))
+      assert.is_true(is_tame(compile(text:format("{ f = i }", "{}", ".f"))))
+      assert.is_false(is_tame(compile(text:format("i", put, ""))))
+      assert.is_false(is_tame(compile(text:format("i", "table.insert", ""))))
+      assert.is_false(is_tame(compile(text:format("{}", "{ f = " .. put .. " }", ".f"))))
+   end)
+
    it("and is not when the analysis cannot tell", function()
       for _, text in ipairs {
          "local t = setmetatable({}, { __add = function(a) a.n = 1 end }) "
