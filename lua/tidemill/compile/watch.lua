@@ -236,24 +236,27 @@ function Watch:note_reported(known)
    for t in pairs(known:effects().written) do self.reported[t] = true end
 end
 
---- Count down the members of a row, and add the values in it that cannot be a part of it.
+--- Count down the members of a row, and add the values in it that cannot be a part of it. A table
+--- that is too large gets a place at once, so that it does not fill the next row that shares it.
 ---@param value any
 ---@param room integer
 ---@param place tidemill.Watched that holds it
 ---@return integer room what is left of it; negative if the value is too large for a row
 function Watch:add_row(value, room, place)
-   if is_scalar(value) then return room end
+   if room < 0 or is_scalar(value) then return room end
    if type(value) ~= "table" or self.seen[value] or self.reported[value] or is_weak(value)
       or fingerprint.is_ours(value) then
       self:add_value(value, place.label, place.text)
       return room
    end
    for key, member in next, value do
-      if room <= 0 then return -1 end
       room = self:add_row(member, self:add_row(key, room - 1, place), place)
+      if room < 0 then break end
    end
    local metatable = debug.getmetatable(value)
-   return metatable and room >= 0 and self:add_row(metatable, room - 1, place) or room
+   if metatable then room = self:add_row(metatable, room - 1, place) end
+   if room < 0 then self:add_value(value, place.label, place.text) end
+   return room
 end
 
 --- Add the values that a place leads to.

@@ -71,3 +71,12 @@ it("a limit is told of once, and rows do not count against it", function()
    assert.same({}, warnings(ROWS, { call },
       "local c = {} return function(_, k) c[k] = c[k] or T[k].a end"))
 end)
+
+it("rows that share a class or a large table do not count against the limit either", function()
+   for _, row in ipairs { "setmetatable({ a = i }, S)", "{ a = i, shared = S }" } do
+      local rows = "{} local S = {} S.__index = S for i = 1, 20000 do T[i] = " .. row .. " end"
+      assert.same({}, warnings(rows, { { { t = {} }, 20000, 0, is_last = true } }))
+      assert.matches('^map [^\n]* the captured variable "T"[^\n]*$',
+         table.concat(warnings(rows, { { nil, 20000, 0, is_last = true } }), "\n"))
+   end
+end)
