@@ -212,6 +212,13 @@ function Writer:begin_element()
    self:add("if ctl.depth <= %d then", self.depth)
 end
 
+--- Give the element in hand a time.
+---@param code string
+function Writer:set_time(code)
+   self:add("local tm = %s", code)
+   self.time = "tm"
+end
+
 --- Loop over a list that an operator got for the element in hand. The code before this has put the
 --- list into saved[depth + 1] and its length into m<depth>: there they are found again when C goes
 --- on in the middle of the list. In the loop, j counts from 0.

@@ -309,10 +309,7 @@ end
 
 --- Read the window of a group. Results of running() and of windows over batches do not show it.
 function M.begin_window(w, node)
-   if keeps_time(node) then
-      w:add("local tm = g.state.num")
-      w.time = "tm"
-   end
+   if keeps_time(node) then w:set_time("g.state.num") end
    if node.window.is_endless or node.window.is_by_batch then return end
    w:add("local ws, we = g.start_ms, g.end_ms local tm = we - 1")
    if node.window.shown_size then w:add("ws = we - %d", node.window.shown_size) end

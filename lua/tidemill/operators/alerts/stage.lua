@@ -258,10 +258,7 @@ local function write_row(w, node)
    groups.read_value(w)
    w:unmark("v")
    w:add("v = %s(k, g.left, g.start_ms, g.end_ms, v)", w:constant("alert_row", make_row))
-   if node.event then
-      w:add("local tm = cells[g.first + 1].num")
-      w.time = "tm"
-   end
+   if node.event then w:set_time("cells[g.first + 1].num") end
 end
 
 local function takes_key(f)

@@ -104,8 +104,7 @@ local HEAD = {
       if node.is_mirrored then left, right = right, left end
       w:add("local v = {left = %s, right = %s}", write_side(w, node, uses.left, left),
          write_side(w, node, uses.right, right))
-      w:add("local tm = g.start_ms")
-      w.time = "tm"
+      w:set_time("g.start_ms")
    end,
 }
 

@@ -194,8 +194,7 @@ local HEAD = {
          w:add("local ws, we = g.start_ms, g.end_ms local tm = we - 1")
          w.window, w.time = { first = "ws", last = "we" }, "tm"
       elseif node.event or node.carries_time then
-         w:add("local tm = g.start_ms")
-         w.time = "tm"
+         w:set_time("g.start_ms")
       end
    end,
 }

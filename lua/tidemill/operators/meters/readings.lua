@@ -211,8 +211,7 @@ local HEAD = {
       w:unmark("v")
       w:add("if g.left ~= %d then %s.what, %s.amount, %s.known = g.left, v, g.end_ms v = %s end",
          M.RECORD, piece, piece, piece, piece)
-      w:add("local tm = g.start_ms")
-      w.time = "tm"
+      w:set_time("g.start_ms")
    end,
 }
 

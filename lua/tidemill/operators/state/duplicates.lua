@@ -10,10 +10,7 @@ local HEAD = {
       groups.read_value(w)
       w:add("if v == nil then v = %s end", w:upvalue("null", { kind = "runtime" }))
       w:unmark("v")
-      if node.event then
-         w:add("local tm = g.start_ms")
-         w.time = "tm"
-      end
+      if node.event then w:set_time("g.start_ms") end
    end,
 }
 

@@ -31,8 +31,7 @@ local PLAIN_PAIRS = {
    write = function(w, node)
       local side = w:made("side" .. node.id, node, make_side, "side")
       w:add("local v = {left = %s(cells[g.first]), right = %s(cells[g.first + 1])}", side, side)
-      w:add("local tm = g.start_ms")
-      w.time = "tm"
+      w:set_time("g.start_ms")
    end,
 }
 

@@ -117,8 +117,7 @@ local HEAD = {
    write = function(w)
       groups.read_value(w)
       w:unmark("v")
-      w:add("local tm = call.time_ms")
-      w.time = "tm"
+      w:set_time("call.time_ms")
    end,
 }
 

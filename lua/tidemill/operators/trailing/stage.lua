@@ -50,8 +50,7 @@ local function write_row(w, node)
       node.is_single and fields[1] or "{" .. table.concat(fields, ", ") .. "}")
    w:constant("keep_object", summary.keep_object)
    w:add(summary.keep_object_code(node, "v.result"))
-   w:add("local tm = g.start_ms")
-   w.time = "tm"
+   w:set_time("g.start_ms")
 end
 
 ---@param node table

@@ -52,8 +52,7 @@ local HEAD = {
 
 local TIMED_HEAD = {
    write = function(w)
-      w:add("local tm = g.start_ms")
-      w.time = "tm"
+      w:set_time("g.start_ms")
       groups.read_value(w)
    end,
 }
