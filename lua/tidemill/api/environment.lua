@@ -7,6 +7,7 @@ local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
 local editions = require "tidemill.api.editions"
 local lists = require "tidemill.values.lists"
+local merged = require("tidemill.values.collections").merged
 local packing = require "tidemill.values.packing"
 local script_text = require "tidemill.api.script_text"
 local spelling = require "tidemill.values.spelling"
@@ -24,14 +25,6 @@ local SAFE = {
    "assert", "error", "pcall", "rawequal", "rawget", "rawset", "select",
    "setmetatable", "tostring", "unpack", "_VERSION",
 }
-
-local function copy(library, without)
-   local result = {}
-   for name, value in pairs(library) do
-      if not (without and without[name]) then result[name] = value end
-   end
-   return result
-end
 
 --- A library that raises an error until the job allows it; the message says how.
 ---@param open table? functions that are always allowed
@@ -70,7 +63,8 @@ local function make_walk(walk)
 end
 
 local function make_string()
-   local lib = copy(string, { dump = true })
+   local lib = merged(string)
+   lib.dump = nil
    packing.install(lib)
    function lib.rep(s, n, separator)
       local size = (#tostring(s) + #tostring(separator or "")) * (tonumber(n) or 0)
@@ -92,7 +86,7 @@ function M.set_string_methods(env)
 end
 
 local function make_math(control)
-   local lib = copy(math)
+   local lib = merged(math)
    local floor = math.floor
    for name, f in pairs(arithmetic.MATH) do lib[name] = f end
    function lib.random(low, high)
@@ -245,13 +239,13 @@ function M.make(spec, mill)
    env._G = env
    env.next, env.pairs = traversal.next, make_walk(walk_members)
    env.ipairs = make_walk(walk_list)
-   env.bit = copy(bit)
-   env.coroutine = copy(coroutine)
-   env.table = copy(table)
+   env.bit = merged(bit)
+   env.coroutine = merged(coroutine)
+   env.table = merged(table)
    env.table.insert, env.table.remove, env.table.sort = lists.insert, lists.remove, lists.sort
    env.tonumber, env.type = arithmetic.tonumber, arithmetic.type
    env.string = make_string()
-   env.utf8 = copy(utf8)
+   env.utf8 = merged(utf8)
    env.math = make_math(spec.control)
    env.os = make_os(spec.control, spec.allowed)
    env.io = closed("io", io, spec.allowed)

@@ -262,19 +262,22 @@ local function make_tools(linker, node)
    }
 end
 
+--- Run code that returns a function.
+---@param text string
+---@param tools table<string, any> the values of the names in it
+---@return function
+function M.compile(text, tools)
+   local names, list = {}, {}
+   for name, tool in pairs(tools) do names[#names + 1], list[#list + 1] = name, tool end
+   text = ("local %s = ... %s"):format(table.concat(names, ", "), text)
+   return assert(loadstring(text, "=summarize"))(unpack(list))
+end
+
 --- Make the function that adds a record.
 local function make_add(linker, node)
-   local names, tools = {}, {}
-   for name, tool in pairs(make_tools(linker, node)) do
-      names[#names + 1], tools[#tools + 1] = name, tool
-   end
-   for i, aggregate in ipairs(node.parts) do
-      if aggregate.fn then names[#names + 1], tools[#tools + 1] = "f" .. i, aggregate.fn end
-   end
-   local text = ("local %s = ... %s"):format(table.concat(names, ", "), generate(node))
-   return { add = assert(loadstring(text, "=summarize"))(unpack(tools)),
-      full = ffi.cast("struct mill_summaries *",
-         linker.host.summaries[linker.plan.stage_of[node]]) }
+   local tools = make_tools(linker, node)
+   for i, aggregate in ipairs(node.parts) do tools["f" .. i] = aggregate.fn end
+   return { add = M.compile(generate(node), tools), full = tools.S }
 end
 
 --- Add the value in hand to slot q of table t.

@@ -7,11 +7,10 @@ local encoders = require "tidemill.api.outputs.encoders"
 local kafka = require "tidemill.api.kafka"
 local spelling = require "tidemill.values.spelling"
 local target_keys = require "tidemill.api.outputs.target_keys"
-local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
-local ffi, C, null = abi.ffi, abi.C, values.null
-local type, rawequal = type, rawequal
+local ffi, C = abi.ffi, abi.C
+local type, is_nothing = type, target_keys.is_nothing
 
 local M = {}
 
@@ -19,8 +18,6 @@ local M = {}
 local MESSAGE_OVERHEAD, HEADER_OVERHEAD = 100, 2
 local CHECKED_TOPICS_MAX = 1000
 local TIME_MS_MAX = 253402300800000 -- the year 10000
-
-local function is_nothing(v) return rawequal(v, nil) or rawequal(v, null) end
 
 --- Put the names of headers into a list, sorted. @return how many there are
 function M.header_names(headers, names)

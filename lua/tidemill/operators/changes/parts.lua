@@ -247,14 +247,9 @@ end
 ---@param node table
 ---@return table made
 function M.make(linker, node)
-   local names, tools = {}, {}
-   for name, tool in pairs(make_tools(linker, node)) do
-      names[#names + 1], tools[#tools + 1] = name, tool
-   end
    local reads, counted, items = write_parts(node)
-   local text = ("local %s = ... %s"):format(table.concat(names, ", "),
-      ADD:format(reads, node.shared_key or "k", counted, items):gsub("\n", " "))
-   return { add = assert(loadstring(text, "=summarize"))(unpack(tools)) }
+   local text = ADD:format(reads, node.shared_key or "k", counted, items):gsub("\n", " ")
+   return { add = summary.compile(text, make_tools(linker, node)) }
 end
 
 return M

@@ -1,5 +1,6 @@
 --- Finds the server that the options of lookup name, and checks them. They become the settings that
 --- engine/pipeline/client/lookup/asker.h reads.
+local merged = require("tidemill.values.collections").merged
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local secrets = require "tidemill.api.secrets"
@@ -55,13 +56,6 @@ local function server_of(given)
    end) or find(function(server) return server.is_default end)
 end
 
----@param schema table<string, table>
----@return table<string, table> schema
-local function with_own_options(schema)
-   for name, spec in pairs(OWN_OPTIONS) do schema[name] = spec end
-   return schema
-end
-
 --- The address may be missing because its name is misspelt, so an unknown name is reported first.
 ---@param given table
 local function fail_without_server(given)
@@ -71,7 +65,7 @@ local function fail_without_server(given)
       forms[i] = server.form
    end
    if not find(function(server) return given[server.address] end) then
-      options.check("lookup", with_own_options(names), given)
+      options.check("lookup", merged(names, OWN_OPTIONS), given)
    end
    if #forms > 1 then forms[#forms] = "or " .. forms[#forms] end
    options.fail("lookup: needs %s", table.concat(forms, ", "))
@@ -83,7 +77,7 @@ end
 function M.check(given)
    given = type(given) == "table" and given or {}
    local server = server_of(given) or fail_without_server(given)
-   local checked = options.check("lookup", with_own_options(rooms.group(server.group)), given)
+   local checked = options.check("lookup", merged(rooms.group(server.group), OWN_OPTIONS), given)
    if checked.max_answer_bytes > ANSWER_BYTES_MAX then
       options.fail("lookup: max_answer_bytes must be at most 16MiB")
    end
