@@ -11,9 +11,7 @@ function M.settings(job_name, given)
    local checked = options.check("cluster", OPTIONS, given)
    local settings = kafka.settings("cluster", "producer", checked)
    settings.id = checked.id or job_name
-   if not options.is_name(settings.id) then
-      options.fail("cluster: id = %q is not allowed; it must be %s", settings.id, options.NAME_RULE)
-   end
+   options.check_id("cluster", settings.id)
    settings.standby = checked.standby
    settings.session_ms = checked.session_timeout
    settings.replicas = checked.replicas or 0

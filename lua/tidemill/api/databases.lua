@@ -53,9 +53,7 @@ end
 --- Make an output's node, for api/outputs.lua. The target does not include the address, which may
 --- change: the mark shows whether it is the same database.
 function M.output(what, name, id, settings)
-   if id and not options.is_name(id) then
-      options.fail("%s: id = %q is not allowed; it must be %s", what, id, options.NAME_RULE)
-   end
+   options.check_id(what, id)
    local target = ("%s:%s%s"):format(what:match("^to_(.*)"), name, id and "/" .. id or "")
    return {
       target = target, format = "rows", settings = settings,

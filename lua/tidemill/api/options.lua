@@ -55,11 +55,39 @@ function M.check_count(name, what, n, most)
    return n
 end
 
+--- Check a method's argument that is the length of a window.
+---@param name string of the method
+---@param what string of its parameter
+---@param given any
+---@param example string
+---@param advice string? ends the message if it is no duration
+---@return number ms
+function M.check_length(name, what, given, example, advice)
+   local ms = type(given) == "string" and units.duration(given)
+   if not ms or ms < 1 then
+      M.fail("%s: %s must be a duration such as %q, not %s%s%s", name, what, example, show(given),
+         type(given) == "string" and not ms and "; " .. units.DURATION_FORM or "", advice or "")
+   elseif ms > units.WINDOW_MAX then
+      M.fail("%s: %s must be at most %s, not %s", name, what,
+         units.format_duration(units.WINDOW_MAX), show(given))
+   end
+   return ms
+end
+
 M.NAME_RULE = "1 to 64 of A-Z a-z 0-9 _ - and '.', not beginning with '.'"
 
 --- Whether a job, source, operator or output may have a name. It may become the name of a file.
 function M.is_name(name)
    return type(name) == "string" and #name <= 64 and name:match("^[%w_%-][%w_%-.]*$") ~= nil
+end
+
+--- Check the option `id`, if it is given.
+---@param what string
+---@param id string?
+function M.check_id(what, id)
+   if id and not M.is_name(id) then
+      M.fail("%s: id = %q is not allowed; it must be %s", what, id, M.NAME_RULE)
+   end
 end
 
 local checks = {}

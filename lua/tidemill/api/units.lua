@@ -7,6 +7,12 @@ local BYTES = { B = 1, KiB = 2 ^ 10, MiB = 2 ^ 20, GiB = 2 ^ 30, TiB = 2 ^ 40 }
 -- Above this, a double cannot hold all whole numbers.
 local EXACT_MAX = 2 ^ 53
 
+--- The longest window, in ms: the ends of windows have 48 bits.
+M.WINDOW_MAX = 36500 * MS.d
+
+--- The ms of a calendar's periods, with the longest month.
+M.PERIODS = { day = MS.d, week = 7 * MS.d, month = 31 * MS.d }
+
 --- How to write a duration, for messages that have an example of their own.
 M.DURATION_FORM = "write a whole number and ms, s, m, h or d, without a space"
 

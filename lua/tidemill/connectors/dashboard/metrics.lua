@@ -3,6 +3,7 @@ local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local shown = require "tidemill.connectors.dashboard.shown"
 local target_keys = require "tidemill.api.outputs.target_keys"
+local units = require "tidemill.api.units"
 local utf8 = require("tidemill.api.text").utf8
 local values = require "tidemill.values.values"
 
@@ -10,7 +11,6 @@ local OPTIONS = rooms.options("Stream", "to_metrics")
 
 local NAME_BYTES_MAX, HELP_BYTES_MAX = 100, 1000
 local MINUTE_MS = 60 * 1000
-local DAYS = { day = 1, week = 7, month = 31 }
 
 --- The names of the job's own metrics (engine/observe/web/metrics.c), and of the metrics that
 --- Prometheus adds to each target.
@@ -71,8 +71,7 @@ end
 local function slide_before(node)
    while node and not node.window do node = node.input or node.inputs and node.inputs[1] end
    if not node or node.merges_windows then return nil end
-   return DAYS[node.window.unit] and DAYS[node.window.unit] * 24 * 60 * MINUTE_MS
-      or node.window.slide
+   return units.PERIODS[node.window.unit] or node.window.slide
 end
 
 --- A current row keeps its series. In a cluster, only expiry removes that of a key that has moved.

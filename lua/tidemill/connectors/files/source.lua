@@ -1,5 +1,4 @@
 --- The files in a folder, or the objects under a prefix of S3: text_file_stream, file_stream.
-local encodings = require "tidemill.api.encodings"
 local folders = require "tidemill.connectors.files.folders"
 local formats = require "tidemill.api.formats"
 local joining = require "tidemill.api.joining"
@@ -126,7 +125,6 @@ function M.text_file_stream(_, dir, given)
    local checked, is_bucket = check("text_file_stream", dir, given)
    checked.pattern, checked.files = join_patterns("text_file_stream", checked.files), nil
    joining.check("text_file_stream", checked)
-   encodings.check("text_file_stream", checked.encoding)
    dir = find_subfolders("text_file_stream", dir, checked, is_bucket)
    local node = files(dir, checked, checked.pattern)
    if is_bucket then folders.bucket.read("text_file_stream", node) end
@@ -136,10 +134,6 @@ end
 function M.file_stream(_, dir, given)
    local checked, is_bucket = check("file_stream", dir, given)
    checked.files = join_patterns("file_stream", checked.files)
-   encodings.check("file_stream", checked.encoding)
-   if checked.encoding and checked.format == "msgpack" then
-      options.fail("file_stream: encoding is an option of text formats, not of msgpack")
-   end
    local name_pattern = checked.format ~= "pattern" and checked.pattern or nil
    formats.check("file_stream", checked, true)
    dir = find_subfolders("file_stream", dir, checked, is_bucket)

@@ -32,9 +32,8 @@ local function check(given)
       options.fail("to_http: max_bytes must be at most 64MiB")
    elseif given.skip_after and not checked.skip_refused then
       options.fail("to_http: skip_after needs skip_refused = true")
-   elseif checked.id and not options.is_name(checked.id) then
-      options.fail("to_http: id = %q is not allowed; it must be %s", checked.id, options.NAME_RULE)
    end
+   options.check_id("to_http", checked.id)
    return checked
 end
 

@@ -45,9 +45,7 @@ end
 
 --- The target leaves out the brokers: their addresses change, and the mark shows a wrong cluster.
 local function target_of(topic, id)
-   if id and not options.is_name(id) then
-      options.fail("to_kafka: id = %q is not allowed; it must be %s", id, options.NAME_RULE)
-   end
+   options.check_id("to_kafka", id)
    return "kafka" .. (topic and ":" .. topic or "") .. (id and "/" .. id or "")
 end
 

@@ -111,9 +111,7 @@ local function check_options(what, use)
          options.fail("%s: needs the option %s", what, name)
       end
    end
-   if o.id and not options.is_name(o.id) then
-      options.fail("%s: id = %q is not allowed; it must be %s", what, o.id, options.NAME_RULE)
-   end
+   options.check_id(what, o.id)
    for name, value in pairs(o) do
       if not own[name] then common[name] = value end
    end

@@ -99,9 +99,7 @@ local function target_of(checked)
    if topic == nil then options.fail("to_mqtt: needs a topic, or a function that returns one") end
    local fault = type(topic) ~= "function" and find_fault(topic)
    if fault then options.fail("to_mqtt: %s", fault) end
-   if id and not options.is_name(id) then
-      options.fail("to_mqtt: id = %q is not allowed; it must be %s", id, options.NAME_RULE)
-   end
+   options.check_id("to_mqtt", id)
    return "mqtt" .. (type(topic) == "string" and ":" .. topic or "") .. (id and "/" .. id or "")
 end
 

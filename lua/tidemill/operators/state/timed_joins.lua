@@ -50,9 +50,8 @@ end
 
 --- Records that are equal by f, each once.
 function M.METHODS.drop_duplicates(stream, f, given)
-   if stream.node.keyed then
-      options.fail("drop_duplicates: works on records; take keys() or values() first")
-   elseif field_names.is_options(f) then
+   inputs.check_records("drop_duplicates", stream.node)
+   if field_names.is_options(f) then
       options.fail("drop_duplicates: needs a function, a field's name or a list of names before "
          .. "its options; to compare whole records, write drop_duplicates(nil, { ... })")
    end

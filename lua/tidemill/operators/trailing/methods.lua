@@ -8,11 +8,8 @@ local options = require "tidemill.api.options"
 local reading = require "tidemill.operators.trailing.reading"
 local rooms = require "tidemill.api.rooms"
 local time_order = require "tidemill.operators.state.time_order"
-local units = require "tidemill.api.units"
 
 local M = {}
-
-local SIZE_MAX = 36500 * 24 * 3600 * 1000
 
 --- After so many half-lives, the weight of all earlier numbers is lost in rounding.
 local HALF_LIVES_KEPT = 64
@@ -24,23 +21,6 @@ Trailing.__index = Trailing
 --- For the prompt, which cannot show rows yet (tools/playground.lua).
 Trailing.__unfinished =
    "(trailing windows: add what to compute, such as :count() or :sum(); Tab lists it)"
-
----@param name string of the method
----@param what string of its parameter
----@param given any
----@return number ms
-local function check_duration(name, what, given)
-   local ms = type(given) == "string" and units.duration(given)
-   if not ms or ms < 1 then
-      options.fail('%s: %s must be a duration such as "10m", not %s%s', name, what,
-         options.show(given), type(given) == "string" and not ms and "; " .. units.DURATION_FORM
-         or "")
-   elseif ms > SIZE_MAX then
-      options.fail("%s: %s must be at most %s, not %s", name, what, units.format_duration(SIZE_MAX),
-         options.show(given))
-   end
-   return ms
-end
 
 --- The fields of a node that reads a stream in the order of time.
 ---@param name string
@@ -131,9 +111,8 @@ setmetatable(Trailing, {
 local function over(stream, size, more)
    local ordered = check_input("over", stream.node)
    options.check("over", {}, more)
-   return setmetatable(
-      { stream = stream, size = check_duration("over", "the size", size), ordered = ordered },
-      Trailing)
+   local ms = options.check_length("over", "the size", size, "10m")
+   return setmetatable({ stream = stream, size = ms, ordered = ordered }, Trailing)
 end
 
 ---@param stream table
@@ -142,7 +121,7 @@ end
 ---@return table stream
 local function ewma(stream, half_life, f)
    local ordered = check_input("ewma", stream.node)
-   local ms = check_duration("ewma", "the half-life, its first argument,", half_life)
+   local ms = options.check_length("ewma", "the half-life, its first argument,", half_life, "10m")
    return add_stage(
       { stream = stream, size = ms * HALF_LIVES_KEPT, half_life = ms, ordered = ordered }, "ewma",
       needing_value("ewma", "avg", f))

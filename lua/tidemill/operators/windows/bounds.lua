@@ -19,19 +19,11 @@ local function fail(name, format, ...)
    options.fail(name .. ": " .. format, ...)
 end
 
-local SIZE_MAX = 36500 * 24 * 3600 * 1000 -- ends of windows have 48 bits
+local SIZE_MAX = units.WINDOW_MAX
 
 local function check_duration(name, what, value)
-   local ms = units.duration(value)
-   if type(value) ~= "string" or not ms or ms < 1 then
-      fail(name, "%s must be a duration such as \"10s\", not %s%s%s", what, options.show(value),
-         type(value) == "string" and not ms and "; " .. units.DURATION_FORM or "",
-         name == "tumbling" and '. The weeks and months of the calendar are "1w" and "month"' or "")
-   elseif ms > SIZE_MAX then
-      fail(name, "%s must be at most %s, not %s", what, units.format_duration(SIZE_MAX),
-         options.show(value))
-   end
-   return ms
+   return options.check_length(name, what, value, "10s",
+      name == "tumbling" and '. The weeks and months of the calendar are "1w" and "month"' or nil)
 end
 
 --- The windows of a stream, before their aggregate.

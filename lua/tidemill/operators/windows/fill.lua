@@ -14,9 +14,6 @@ local error = error
 local M = {}
 
 local WINDOWS_DEFAULT, WINDOWS_MAX = 100, 100000 -- that are filled after one result
-local DURATION_MAX = 36500 * 24 * 3600 * 1000
-local DAY_MS = 24 * 3600 * 1000
-local LENGTHS = { day = DAY_MS, week = 7 * DAY_MS, month = 31 * DAY_MS }
 
 local function check_value(name, value, depth)
    local kind = type(value)
@@ -51,7 +48,7 @@ end
 ---@param ms number? of check_fill_for
 ---@return { for_ms: number, cut_text: string?, is_endless: boolean? }
 local function limit_of(name, slide, ms)
-   local most = math.min(WINDOWS_MAX * slide, DURATION_MAX)
+   local most = math.min(WINDOWS_MAX * slide, units.WINDOW_MAX)
    if not ms then
       return { for_ms = math.min(WINDOWS_DEFAULT * slide, most), cut_text = ("%d windows, the "
          .. "default of fill_for; set fill_for to choose another limit"):format(WINDOWS_DEFAULT) }
@@ -69,7 +66,7 @@ end
 --- Check the options of a window.
 ---@return table? {value=, for_ms=, gaps_only=}; nil if it is not filled
 function M.check(window, checked)
-   local name, slide = window.kind, LENGTHS[window.unit] or window.slide
+   local name, slide = window.kind, units.PERIODS[window.unit] or window.slide
    if checked.fill == nil then
       if checked.fill_for or checked.fill_gaps_only then
          options.fail('%s: %s needs fill: "previous", or a value such as 0', name,

@@ -16,6 +16,7 @@ local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
 local sketches = require "tidemill.api.sketches"
 local step_names = require "tidemill.api.step_names"
+local units = require "tidemill.api.units"
 
 local M = {}
 
@@ -54,13 +55,12 @@ local function add_fill(self, stream)
 end
 
 local HOUR_MS = 3600000
-local HOURS = { day = 24, week = 7 * 24, month = 31 * 24 }
 
 --- How far behind the watermark a record can be that a window still takes.
 ---@param window table
 ---@return number ms
 local function reach_of(window)
-   local size = HOURS[window.unit] and HOURS[window.unit] * HOUR_MS or window.size
+   local size = units.PERIODS[window.unit] or window.size
    size = size + (window.unit and 2 * HOUR_MS or 0) -- the clocks may be set back
    -- The end of --once moves the watermark to a window's end, and does not use up correct_for.
    return window.correct_for and 2 * size + window.correct_for or size
