@@ -70,6 +70,11 @@ target_compile_options(tidemill_flags INTERFACE
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
    target_compile_options(tidemill_flags INTERFACE -fsigned-char -ffp-contract=off)
 endif()
+# Only tests need the engine as a shared library. Code for a program alone is faster: exported
+# functions may be inlined, and a thread-local variable or memcpy takes no further call.
+if(NOT TIDEMILL_TESTS)
+   target_compile_options(tidemill_flags INTERFACE -fPIE -fno-plt)
+endif()
 if(TIDEMILL_FAILPOINTS)
    target_compile_definitions(tidemill_flags INTERFACE TIDEMILL_FAILPOINTS)
 endif()
