@@ -90,7 +90,8 @@ int store_bulk_write_file(struct store_bulk *bulk, struct rocksdb_store *s, enum
     if (rc != 0) {
         return rc;
     }
-    rocksdb_options_t *options = families[f].options(s->cache);
+    rocksdb_options_t *options =
+        bulk->has_whole_filter ? store_catch_up_options(s->cache) : families[f].options(s->cache);
     rocksdb_sstfilewriter_t *writer = store_ingest_writer(options);
     char *text = NULL;
     rocksdb_sstfilewriter_open(writer, path, &text);

@@ -31,8 +31,9 @@
 struct store_bulk {
     uint64_t numbers[STORE_FAMILY_COUNT]; /**< in the files' names; 0: the family goes to the log */
     uint32_t count;
-    size_t rest_bytes;    /**< of the batch, for the log */
-    bool is_state_recent; /**< STATE goes to neither a file nor the log: recent/recent.h */
+    size_t rest_bytes;     /**< of the batch, for the log */
+    bool is_state_recent;  /**< STATE goes to neither a file nor the log: recent/recent.h */
+    bool has_whole_filter; /**< its one file is written with store_catch_up_options */
 };
 
 static inline bool store_bulk_is_all(const struct store_bulk *bulk)

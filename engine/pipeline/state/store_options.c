@@ -22,6 +22,7 @@
 #define STATE_LEVEL1_BYTES   (128 * MIB)
 #define STATE_BLOOM_BITS     10.0
 #define MEMTABLE_BLOOM_SHARE 0.03
+#define OTHER_BLOCK_BYTES    (4 * KIB) /* in PARTS, one block of a slice: each is read alone */
 #define PARTS_FILE_BYTES     (64 * MIB)
 #define PARTS_LEVEL1_BYTES   (512 * MIB)
 #define PARTS_LEVEL0_FILES   24
@@ -61,24 +62,28 @@
 #define STOP_AT_DIFFERENT_SIZE          0
 #define TABLE_FORMAT_SINCE_ROCKSDB_6_15 5
 
-static void configure_tables(rocksdb_options_t *o, rocksdb_cache_t *cache, bool large)
+enum filter { NO_FILTER, WHOLE_FILTER, PARTITIONED_FILTER };
+
+/* Indexes and filters grow with the state, so they count against the cache's budget. Those of large
+ * families are in partitions: 50 million keys have 60 MiB of filters, and a lookup reads only what
+ * it needs. The open table has the index of the partitions, and a whole filter: the cache might
+ * evict that, and each lookup would read it again. */
+static void configure_tables(rocksdb_options_t *o, rocksdb_cache_t *cache, enum filter filter,
+                             size_t block_bytes)
 {
     rocksdb_block_based_table_options_t *t = rocksdb_block_based_options_create();
     rocksdb_block_based_options_set_block_cache(t, cache);
+    rocksdb_block_based_options_set_block_size(t, block_bytes);
     /* Not the default, which rises: a build with an older RocksDB must read the store too. */
     rocksdb_block_based_options_set_format_version(t, TABLE_FORMAT_SINCE_ROCKSDB_6_15);
-    /* Indexes and filters grow with the state, so they count against the cache's budget. They are
-     * in partitions: 50 million keys have 60 MiB of filters, and a lookup reads only what it needs.
-     */
-    rocksdb_block_based_options_set_cache_index_and_filter_blocks(t, 1);
+    rocksdb_block_based_options_set_cache_index_and_filter_blocks(t, filter == NO_FILTER);
     rocksdb_block_based_options_set_cache_index_and_filter_blocks_with_high_priority(t, 1);
-    if (large) {
-        rocksdb_block_based_options_set_block_size(t, STATE_BLOCK_BYTES);
+    if (filter != NO_FILTER) {
         rocksdb_block_based_options_set_filter_policy(
             t, rocksdb_filterpolicy_create_bloom_full(STATE_BLOOM_BITS));
         rocksdb_block_based_options_set_index_type(
             t, rocksdb_block_based_table_index_type_two_level_index_search);
-        rocksdb_block_based_options_set_partition_filters(t, 1);
+        rocksdb_block_based_options_set_partition_filters(t, filter == PARTITIONED_FILTER);
     }
     rocksdb_options_set_block_based_table_factory(o, t);
     rocksdb_block_based_options_destroy(t);
@@ -116,11 +121,18 @@ rocksdb_options_t *store_state_options(rocksdb_cache_t *cache)
     set_levels(o, STATE_LEVEL1_BYTES);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, LEVEL0_SLOW);
     rocksdb_options_set_level0_stop_writes_trigger(o, LEVEL0_STOP);
-    configure_tables(o, cache, true);
+    configure_tables(o, cache, PARTITIONED_FILTER, STATE_BLOCK_BYTES);
     /* A new key is in no memtable: a filter tells so without a search. */
     rocksdb_options_set_memtable_prefix_bloom_size_ratio(o, MEMTABLE_BLOOM_SHARE);
     o = with_option(o, "memtable_whole_key_filtering=true");
     return with_option(o, "memtable_insert_with_hint_prefix_extractor=" KEYS_THAT_ASCEND);
+}
+
+rocksdb_options_t *store_catch_up_options(rocksdb_cache_t *cache)
+{
+    rocksdb_options_t *o = store_state_options(cache);
+    configure_tables(o, cache, WHOLE_FILTER, STATE_BLOCK_BYTES);
+    return o;
 }
 
 rocksdb_options_t *store_state_in_tiers(rocksdb_options_t *state)
@@ -153,7 +165,7 @@ static rocksdb_options_t *plain_options(rocksdb_cache_t *cache, size_t memtable_
     rocksdb_options_set_max_write_buffer_number(o, memtable_count);
     rocksdb_options_set_compression(o, rocksdb_no_compression);
     rocksdb_options_set_target_file_size_base(o, has_parts ? PARTS_FILE_BYTES : SMALL_FILE_BYTES);
-    configure_tables(o, cache, has_parts);
+    configure_tables(o, cache, has_parts ? PARTITIONED_FILTER : NO_FILTER, OTHER_BLOCK_BYTES);
     return o;
 }
 

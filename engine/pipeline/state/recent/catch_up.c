@@ -8,7 +8,8 @@ static void prepare_file(struct catch_up *c, struct rocksdb_store *s, const stru
 {
     c->store = s;
     c->left = (struct pages_cursor){.pages = p};
-    c->file = (struct store_bulk){0};
+    /* With levels, a file that overlaps no other is never merged, so its filter would stay. */
+    c->file = (struct store_bulk){.has_whole_filter = s->has_tiers};
     error_clear(&c->error);
     atomic_store(&c->is_written, false);
 }

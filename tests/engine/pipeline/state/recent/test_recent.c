@@ -15,6 +15,7 @@
 #include "pipeline/state/keys.h"
 #include "pipeline/state/recent/recent.h"
 #include "pipeline/state/store_database.h"
+#include "pipeline/state/store_folder.h"
 #include "testing.h"
 
 #define KEY_BYTES   (TIME_KEY_BYTES + 1)
@@ -320,6 +321,42 @@ static void keys_that_grow_are_found(void **state)
         }
     }
 }
+
+#ifdef TIDEMILL_FAILPOINTS
+/* Only a false positive of the filter reads blocks. */
+static void new_keys_read_no_filter_of_a_catch_up_however_small_the_cache(void **state)
+{
+    enum { BATCHES = 20, KEYS = 100, ALL = BATCHES * KEYS };
+    struct fixture *x = *state;
+    char key[GROWING_BYTES];
+    make_limits_small();
+    unsetenv("TIDEMILL_TEST_CHANGES_BYTES");
+    ((struct rocksdb_store *)x->store)->has_tiers = true; /* also on a disk with little room */
+    store_set_budget(x->store, (struct store_budget){.cache_bytes = 1, .threads = 1});
+    for (uint32_t first = 0; first < ALL; first += KEYS) {
+        OWNED_BATCH *b = store_batch_create();
+        for (uint32_t i = first; i < first + KEYS; i++) {
+            store_batch_put(b, STORE_STATE, growing_key(key, 0, 2 * i), (struct slice){key, 8});
+        }
+        assert_int_equal(store_write(x->store, b, true, NULL), 0);
+    }
+    assert_int_equal(store_folder_settle(x->store, NULL), 0);
+    assert_int_equal(recent_of(x)->pages->count, 0);
+
+    rocksdb_set_perf_level(rocksdb_enable_count);
+    rocksdb_perfcontext_t *counters = rocksdb_perfcontext_create();
+    rocksdb_perfcontext_reset(counters);
+    OWNED_BUFFER value = {.max = KIB};
+    for (uint32_t i = 0; i < ALL; i++) {
+        struct slice absent = growing_key(key, 0, 2 * i + 1);
+        assert_int_equal(store_get(x->store, STORE_STATE, absent, &value, NULL), MILL_ENOENT);
+    }
+    uint64_t reads = rocksdb_perfcontext_metric(counters, rocksdb_block_read_count);
+    rocksdb_perfcontext_destroy(counters);
+    assert_in_range(reads, 1, ALL / 10);
+    assert_int_equal(store_get(x->store, STORE_STATE, growing_key(key, 0, 2), &value, NULL), 0);
+}
+#endif
 
 static bool tables_may_have(struct fixture *x, uint32_t kind, uint32_t number)
 {
@@ -648,6 +685,7 @@ TEST_SUITE()
 #ifdef TIDEMILL_FAILPOINTS
         TEST(a_write_that_finds_the_disk_full_changes_nothing),
         TEST(a_later_write_tells_that_the_thread_has_failed),
+        TEST(new_keys_read_no_filter_of_a_catch_up_however_small_the_cache),
 #endif
         TEST(keys_that_grow_are_found),
         TEST(the_tables_are_not_asked_for_a_key_after_their_last_one),
