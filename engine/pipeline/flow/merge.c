@@ -25,7 +25,7 @@ static bool comes_before(const struct merge *m, uint32_t a, uint32_t b)
     const struct merge_cursor *right = &m->cursors[b];
     int order = m->is_received ? shuffle_compare_received(&left->entry, &right->entry)
                                : shuffle_compare(&left->entry, &right->entry);
-    return order != 0 ? order < 0 : left->rank < right->rank;
+    return order != 0 ? order < 0 : a < b;
 }
 
 static void sift_down(struct merge *m, uint32_t at)
@@ -48,34 +48,19 @@ static void sift_down(struct merge *m, uint32_t at)
     }
 }
 
-static void add_file_cursor(struct merge *m, const struct mill_shuffle *s, uint32_t run,
-                            uint32_t shard)
+static void add_cursors(struct merge *m, const struct mill_shuffle *s, uint32_t shard)
 {
-    struct merge_cursor *c = &m->cursors[m->cursor_count];
-    *c = (struct merge_cursor){.shuffle = s, .in_file = true, .rank = m->cursor_count};
-    run_reader_init(&c->reader, &s->spill, s->runs[run].shard_offset[shard],
-                    s->runs[run].shard_offset[shard + 1]);
-    m->cursor_count++;
-}
-
-static void add_memory_cursor(struct merge *m, const struct mill_shuffle *s, uint32_t shard)
-{
-    m->cursors[m->cursor_count] = (struct merge_cursor){
-        .shuffle = s,
-        .at = s->shard_start[shard],
-        .end = s->shard_start[shard + 1],
-        .rank = m->cursor_count,
-    };
-    m->cursor_count++;
-}
-
-static void add_packed_cursors(struct merge *m, const struct mill_shuffle *s, uint32_t shard)
-{
+    for (uint32_t run = 0; run < s->run_count; run++) {
+        const uint64_t *offsets = s->runs[run].shard_offset;
+        struct merge_cursor *c = &m->cursors[m->cursor_count++];
+        *c = (struct merge_cursor){.in_file = true};
+        run_reader_init(&c->reader, &s->spill, offsets[shard], offsets[shard + 1]);
+    }
+    m->cursors[m->cursor_count++] = (struct merge_cursor){
+        .shuffle = s, .at = s->shard_start[shard], .end = s->shard_start[shard + 1]};
     for (uint32_t i = 0; i < s->packed_count; i++) {
         if (s->packed[i].shard == shard) {
-            m->cursors[m->cursor_count] =
-                (struct merge_cursor){.packed = s->packed[i], .rank = m->cursor_count};
-            m->cursor_count++;
+            m->cursors[m->cursor_count++] = (struct merge_cursor){.packed = s->packed[i]};
             m->is_received = true;
         }
     }
@@ -93,11 +78,7 @@ int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t s
     m->cursors = memory_alloc(count * sizeof *m->cursors);
     m->heap = memory_alloc(count * sizeof *m->heap);
     for (uint32_t i = 0; i < shuffle_count; i++) {
-        for (uint32_t run = 0; run < shuffles[i]->run_count; run++) {
-            add_file_cursor(m, shuffles[i], run, shard);
-        }
-        add_memory_cursor(m, shuffles[i], shard);
-        add_packed_cursors(m, shuffles[i], shard);
+        add_cursors(m, shuffles[i], shard);
     }
     for (uint32_t i = 0; i < m->cursor_count; i++) {
         int rc = advance(&m->cursors[i], e);

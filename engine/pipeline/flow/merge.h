@@ -21,11 +21,10 @@ struct merge_cursor {
     struct packed_run packed; /**< the unread entries, if the cursor reads a packed run */
     bool in_file;
     struct run_reader reader;
-    uint32_t rank; /**< of equal entries the lower rank comes first */
 };
 
 struct merge {
-    struct merge_cursor *cursors;
+    struct merge_cursor *cursors; /**< of equal entries, that of the earlier cursor comes first */
     uint32_t cursor_count;
     uint32_t *heap; /**< indexes of cursors that have an entry */
     uint32_t heap_size;

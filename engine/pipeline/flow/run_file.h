@@ -1,8 +1,7 @@
 /*
  * Sorted runs in a spill file: writing one, and reading one shard of it entry by entry.
  *
- *     u64 order  position  u64 origin  u32 key_size  u16 key_group  u16 input  u32 kind  u32 len
- *     f64 num  key  [bytes of the value]
+ *     struct shuffle_entry from `key_size` on  key  [bytes of the value]
  *
  * Native byte order: a spill file does not outlive the process.
  */
