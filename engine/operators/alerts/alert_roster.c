@@ -179,9 +179,7 @@ void alert_roster_deinit(struct alert_roster *r)
 
 uint32_t alert_roster_find(const struct alert_roster *r, struct slice key)
 {
-    return r->keys.count == 0 ? 0
-                              : keyset_find(&r->keys, hash_key(key.data, key.size),
-                                            (uint8_t)key.data[0], key.data + 1, key.size - 1);
+    return r->keys.count == 0 ? 0 : keyset_find_key(&r->keys, key);
 }
 
 void alert_roster_check_kind(const struct alert_roster *r, const struct stage_chunk *c,

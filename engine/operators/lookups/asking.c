@@ -136,14 +136,12 @@ void asking_note_answered(struct asking *a, struct slice key)
 
 static bool was_given_up(const struct asking *a, struct slice key)
 {
-    return keyset_find(&a->given_up, hash_key(key.data, key.size), (uint8_t)key.data[0],
-                       key.data + 1, key.size - 1) != 0;
+    return keyset_find_key(&a->given_up, key) != 0;
 }
 
 static void note_given_up(struct asking *a, struct slice key)
 {
-    if (keyset_add(&a->given_up, hash_key(key.data, key.size), (uint8_t)key.data[0], key.data + 1,
-                   key.size - 1) == 0) {
+    if (keyset_add_key(&a->given_up, key) == 0) {
         keyset_clear(&a->given_up);
     }
 }

@@ -1,7 +1,6 @@
 #include "operators/lookups/given_answers.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/hex.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
@@ -36,8 +35,7 @@ static void advance(struct given_answers *g, int64_t time_ms)
             continue;
         }
         check(next.kind == MILL_STRING);
-        uint32_t number = keyset_add(&g->keys, hash_key(next.ptr, next.len), (uint8_t)next.ptr[0],
-                                     next.ptr + 1, next.len - 1);
+        uint32_t number = keyset_add_key(&g->keys, (struct slice){next.ptr, next.len});
         g->answers = memory_room(g->answers, number - 1, &g->capacity, sizeof *g->answers);
         g->answers[number - 1] = msgpack_next(packed, &at);
     }
@@ -46,8 +44,7 @@ static void advance(struct given_answers *g, int64_t time_ms)
 struct outcome given_answers_find(struct given_answers *g, int64_t time_ms, struct slice key)
 {
     advance(g, time_ms);
-    uint32_t number = keyset_find(&g->keys, hash_key(key.data, key.size), (uint8_t)key.data[0],
-                                  key.data + 1, key.size - 1);
+    uint32_t number = keyset_find_key(&g->keys, key);
     return number == 0 ? (struct outcome){.kind = OUTCOME_NOT_FOUND}
                        : (struct outcome){.kind = OUTCOME_FOUND, .bytes = g->answers[number - 1]};
 }

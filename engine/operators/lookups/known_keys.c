@@ -37,8 +37,7 @@ enum known_kind known_keys_meet(struct known_keys *k, const struct answer_cache 
                                 struct slice key, uint32_t *number)
 {
     uint32_t count = k->set.count;
-    *number = keyset_add(&k->set, hash_key(key.data, key.size), (uint8_t)key.data[0], key.data + 1,
-                         key.size - 1);
+    *number = keyset_add_key(&k->set, key);
     if (*number == 0) {
         return KNOWN_FULL;
     }
@@ -81,8 +80,7 @@ void known_keys_search(const struct known_keys *k, const struct slice *keys, uin
 
 static uint32_t find(const struct known_keys *k, struct slice key)
 {
-    return keyset_find(&k->set, hash_key(key.data, key.size), (uint8_t)key.data[0], key.data + 1,
-                       key.size - 1);
+    return keyset_find_key(&k->set, key);
 }
 
 bool known_keys_get(const struct known_keys *k, struct slice key, struct outcome *outcome)

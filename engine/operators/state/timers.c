@@ -1,7 +1,6 @@
 #include "operators/state/timers.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/data/key.h"
@@ -43,8 +42,7 @@ uint32_t timers_number(struct timers *t, struct slice name)
     if (t->names.buckets == NULL) {
         keyset_init(&t->names, NAMES_MAX, SIZE_MAX / 2);
     }
-    uint32_t found = keyset_add(&t->names, hash_key(name.data, name.size), (uint8_t)name.data[0],
-                                name.data + 1, name.size - 1);
+    uint32_t found = keyset_add_key(&t->names, name);
     if (found == 0) {
         return TIMER_NONE;
     }

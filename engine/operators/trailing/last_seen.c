@@ -1,7 +1,5 @@
 #include "operators/trailing/last_seen.h"
 
-#include "base/hash.h"
-
 #define VALUES_MAX  (STATE_LIST_BYTES_MAX / 64) /* each takes about so many bytes in tables */
 #define VALUES_KEPT 1024 /* clearing a larger table would slow down other keys */
 
@@ -64,8 +62,7 @@ int last_seen_add(struct last_seen *l, struct state_tag *s, struct timed_value v
         return trail_damaged(e);
     }
     uint32_t count = l->values.count;
-    uint32_t number = keyset_add(&l->values, hash_key(v.value.data, v.value.size),
-                                 (uint8_t)v.value.data[0], v.value.data + 1, v.value.size - 1);
+    uint32_t number = keyset_add_key(&l->values, v.value);
     int rc = 0;
     if (number == 0) {
         return MILL_ELIMIT;
@@ -87,8 +84,7 @@ int last_seen_leave(struct last_seen *l, struct state_tag *s, struct timed_value
     if (v.value.size == 0) {
         return trail_damaged(e);
     }
-    uint32_t number = keyset_find(&l->values, hash_key(v.value.data, v.value.size),
-                                  (uint8_t)v.value.data[0], v.value.data + 1, v.value.size - 1);
+    uint32_t number = keyset_find_key(&l->values, v.value);
     if (number > 0) {
         struct sighting *last = &l->sightings[number - 1];
         bool is_last = last->time_ms == v.time_ms;

@@ -113,11 +113,13 @@ struct counting {
 };
 
 /* Count the windows that have this pane but not the key's previous pane. Panes come by time. */
-static uint64_t count_pane(struct counting *c, int64_t pane_ms, struct slice key)
+static int count_pane(void *context, const struct key_item *item, struct error *e)
 {
-    uint64_t hash = hash_key(key.data, key.size);
+    (void)e;
+    struct counting *c = context;
+    int64_t pane_ms = (int64_t)item->time_ms;
     uint32_t before = c->keys.count;
-    uint32_t number = keyset_add(&c->keys, hash, (uint8_t)key.data[0], key.data + 1, key.size - 1);
+    uint32_t number = keyset_add_key(&c->keys, item->key);
     int64_t first = window_first(c->shape, pane_ms);
     int64_t last = window_last(c->shape, pane_ms);
     first = first < c->open_from ? c->open_from : first;
@@ -131,14 +133,7 @@ static uint64_t count_pane(struct counting *c, int64_t pane_ms, struct slice key
     if (number > 0) {
         c->newest[number] = pane_ms;
     }
-    return first > last ? 0 : (uint64_t)((last - first) / c->shape->slide_ms + 1);
-}
-
-static int add_pane(void *context, const struct key_item *item, struct error *e)
-{
-    struct counting *c = context;
-    (void)e;
-    c->count += count_pane(c, (int64_t)item->time_ms, item->key);
+    c->count += first > last ? 0 : (uint64_t)((last - first) / c->shape->slide_ms + 1);
     return 0;
 }
 
@@ -149,7 +144,7 @@ uint64_t panes_open_windows(const struct graph_stage *stage, const struct stage_
     keyset_init(&c.keys, KEYS_MAX, SIZE_MAX / 2);
     struct state_range open = state_times(AREA_PANE, (uint64_t)max_i64(c.open_from, 0), UINT64_MAX);
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
-        (void)state_each(STATE_IN(t, shard), open, add_pane, &c, NULL);
+        (void)state_each(STATE_IN(t, shard), open, count_pane, &c, NULL);
     }
     keyset_deinit(&c.keys);
     memory_free(c.newest);

@@ -17,6 +17,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
+#include "base/hash.h"
 #include "base/memory.h"
 
 struct keyset_bucket {
@@ -57,6 +59,19 @@ uint32_t keyset_add(struct keyset *s, uint64_t hash, uint8_t tag, const void *pa
 /** Returns the number of a key, or 0. Several threads may search while no thread adds. */
 uint32_t keyset_find(const struct keyset *s, uint64_t hash, uint8_t tag, const void *payload,
                      size_t size);
+
+/** keyset_add and keyset_find for an encoded key, whose first byte is its tag. */
+static inline uint32_t keyset_add_key(struct keyset *s, struct slice key)
+{
+    return keyset_add(s, hash_key(key.data, key.size), (uint8_t)key.data[0], key.data + 1,
+                      key.size - 1);
+}
+
+static inline uint32_t keyset_find_key(const struct keyset *s, struct slice key)
+{
+    return keyset_find(s, hash_key(key.data, key.size), (uint8_t)key.data[0], key.data + 1,
+                       key.size - 1);
+}
 
 /** Fetch into the processor's cache what finding these keys will read, all at once.
  *  @param numbers  out: the number that each probably has; or 0 */

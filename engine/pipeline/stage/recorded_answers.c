@@ -1,7 +1,5 @@
 #include "pipeline/stage/recorded_answers.h"
 
-#include "base/hash.h"
-
 /* Of one batch's notes. Further answers are not noted, so a fork asks for them and says so. */
 #define NOTES_BYTES_MAX ((size_t)64 * MIB)
 /* If the answers of earlier batches take more memory, they are forgotten. */
@@ -62,8 +60,7 @@ void recorded_answers_next(struct recorded_answers *r)
 
 static void add(struct recorded_answers *r, struct slice key, struct recorded_answer answer)
 {
-    uint32_t number = keyset_add(&r->keys, hash_key(key.data, key.size), (uint8_t)key.data[0],
-                                 key.data + 1, key.size - 1);
+    uint32_t number = keyset_add_key(&r->keys, key);
     check(number > 0);
     r->items = memory_room(r->items, number - 1, &r->capacity, sizeof answer);
     if (answer.bytes.size > 0) {
@@ -95,9 +92,6 @@ int recorded_answers_feed(struct recorded_answers *r, struct slice notes, struct
 const struct recorded_answer *recorded_answers_find(const struct recorded_answers *r,
                                                     struct slice key)
 {
-    uint32_t number = r->keys.count == 0
-                          ? 0
-                          : keyset_find(&r->keys, hash_key(key.data, key.size),
-                                        (uint8_t)key.data[0], key.data + 1, key.size - 1);
+    uint32_t number = r->keys.count == 0 ? 0 : keyset_find_key(&r->keys, key);
     return number == 0 ? NULL : &r->items[number - 1];
 }
