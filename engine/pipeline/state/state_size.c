@@ -66,7 +66,7 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
     char header[DEADLINE_KEY_HEADER_BYTES];
     struct slice key;
     struct slice value;
-    struct store_iterator *i = store_iterate(s, STORE_STATE, range[0], range[1]);
+    OWNED_ITERATOR *i = store_iterate(s, STORE_STATE, range[0], range[1]);
     int rc = 1;
     *t = (struct tally){.layout = t->layout};
     while (t->all.entries < max && t->all.bytes < BYTES_MAX &&
@@ -90,7 +90,6 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
         t->all.states += is_state(t->layout, key, value);
         t->all.bytes += key.size + value.size;
     }
-    store_iterate_end(i);
     t->has_ended = rc == 0;
     return rc < 0 ? rc : 0;
 }
@@ -162,42 +161,53 @@ static int add_expiring(struct store *s, uint16_t operator_id, uint32_t shards,
     return rc;
 }
 
-/* Add the sessions that are kept for late records. They are in order of shards. */
-static int add_kept(struct store *s, uint16_t operator_id, struct state_size *size, struct error *e)
+/* Some key groups, or a shard whose number stands in place of a key group. */
+struct group_span {
+    uint32_t first;
+    uint32_t count;
+    uint32_t counted_max; /* entries */
+};
+
+static int count_groups(struct store *s, uint16_t operator_id, struct group_span span,
+                        struct tally *t, struct error *e)
 {
     char from[STATE_KEY_HEADER_BYTES];
     char to[STATE_KEY_HEADER_BYTES];
-    struct tally t = {.layout = LAYOUT_KEYS};
-    store_state_header(from, operator_id, STORE_KEPT_GROUP);
-    store_state_header(to, operator_id, STORE_KEPT_GROUP + SHARD_COUNT);
+    store_state_header(from, operator_id, (uint16_t)span.first);
+    store_state_header(to, operator_id, (uint16_t)(span.first + span.count));
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
-    int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);
-    if (rc == 0) {
-        t.group %= SHARD_COUNT;
-        add(size, &t, SHARD_COUNT);
-    }
+    return count(s, range, GROUP_OF_KEY, span.counted_max, t, e);
+}
+
+static int add_groups(struct store *s, uint16_t operator_id, enum state_layout layout,
+                      struct group_span span, struct state_size *size, struct error *e)
+{
+    struct tally t = {.layout = layout};
+    int rc = count_groups(s, operator_id, span, &t, e);
+    t.group = (uint16_t)(t.group % span.count);
+    add(size, &t, span.count);
     return rc;
+}
+
+/* Add what a state by key has beside the entries of its keys. */
+static int add_rest(struct store *s, uint16_t operator_id, uint32_t shards, struct state_size *size,
+                    struct error *e)
+{
+    int rc = add_expiring(s, operator_id, shards, size, e);
+    rc = rc == 0 ? add_parts(s, STORE_PARTS, operator_id, shards, size, e) : rc;
+    return rc == 0 ? add_parts(s, STORE_STATE, operator_id, shards, size, e) : rc;
 }
 
 static int measure_keys(struct store *s, uint16_t operator_id, enum state_layout layout,
                         struct state_size *result, struct error *e)
 {
-    char from[STATE_KEY_HEADER_BYTES];
-    char to[STATE_KEY_HEADER_BYTES];
-    struct tally t = {.layout = layout};
-    store_state_header(from, operator_id, 0);
-    store_state_header(to, operator_id, STORE_MIGRATION_GROUP);
-    const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
+    struct group_span keys = {0, KEY_GROUP_COUNT, COUNTED_MAX};
+    /* The sessions that are kept for late records are in order of shards. */
+    struct group_span kept = {STORE_KEPT_GROUP, SHARD_COUNT, COUNTED_MAX};
     *result = (struct state_size){.kind = SIZE_EXACT};
-    int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);
-    if (rc == 0) {
-        add(result, &t, KEY_GROUP_COUNT);
-        rc = add_kept(s, operator_id, result, e);
-        rc = rc == 0 ? add_expiring(s, operator_id, UINT32_MAX, result, e) : rc;
-        rc = rc == 0 ? add_parts(s, STORE_PARTS, operator_id, UINT32_MAX, result, e) : rc;
-        rc = rc == 0 ? add_parts(s, STORE_STATE, operator_id, UINT32_MAX, result, e) : rc;
-    }
-    return rc;
+    int rc = add_groups(s, operator_id, layout, keys, result, e);
+    rc = rc == 0 ? add_groups(s, operator_id, LAYOUT_KEYS, kept, result, e) : rc;
+    return rc == 0 ? add_rest(s, operator_id, UINT32_MAX, result, e) : rc;
 }
 
 /* Estimate the panes of one shard. */
@@ -234,14 +244,10 @@ static int estimate_panes(struct store *s, uint16_t operator_id, enum state_layo
 static int measure_panes(struct store *s, uint16_t operator_id, enum state_layout layout,
                          struct state_size *result, struct error *e)
 {
-    char from[STATE_KEY_HEADER_BYTES];
-    char to[STATE_KEY_HEADER_BYTES];
     struct tally t = {.layout = layout};
-    store_state_header(from, operator_id | STORE_DEADLINE_OPERATOR, 0);
-    store_state_header(to, operator_id | STORE_DEADLINE_OPERATOR, SHARD_COUNT);
-    const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
+    struct group_span all = {0, SHARD_COUNT, COUNTED_MAX};
     *result = (struct state_size){.kind = SIZE_EXACT};
-    int rc = count(s, range, GROUP_OF_KEY, COUNTED_MAX, &t, e);
+    int rc = count_groups(s, operator_id | STORE_DEADLINE_OPERATOR, all, &t, e);
     if (rc == 0 && !t.has_ended) {
         rc = estimate_panes(s, operator_id, layout, 0, result, e);
         result->entries *= SHARD_COUNT;
@@ -284,40 +290,19 @@ int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layou
 
 /* --- some shards --- */
 
-/* Some key groups, or a shard whose number stands in place of a key group. */
-struct group_span {
-    uint32_t first;
-    uint32_t count;
-};
-
-static int add_groups(struct store *s, uint16_t operator_id, enum state_layout layout,
-                      struct group_span span, struct state_size *size, struct error *e)
-{
-    char from[STATE_KEY_HEADER_BYTES];
-    char to[STATE_KEY_HEADER_BYTES];
-    struct tally t = {.layout = layout};
-    store_state_header(from, operator_id, (uint16_t)span.first);
-    store_state_header(to, operator_id, (uint16_t)(span.first + span.count));
-    const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
-    int rc = count(s, range, GROUP_OF_KEY, SHARD_COUNTED_MAX, &t, e);
-    t.group = (uint16_t)(t.group % span.count);
-    add(size, &t, span.count);
-    return rc;
-}
-
 static int measure_shard(struct store *s, uint16_t operator_id, enum state_layout layout,
                          uint32_t shard, struct state_size *size, struct error *e)
 {
     *size = (struct state_size){.kind = SIZE_EXACT};
     if (is_by_key(layout)) {
-        struct group_span keys = {shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD};
-        struct group_span kept = {STORE_KEPT_GROUP + shard, 1};
+        struct group_span keys = {shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD, SHARD_COUNTED_MAX};
+        struct group_span kept = {STORE_KEPT_GROUP + shard, 1, SHARD_COUNTED_MAX};
         int rc = add_groups(s, operator_id, layout, keys, size, e);
         return rc == 0 ? add_groups(s, operator_id, layout, kept, size, e) : rc;
     }
     struct state_size estimate = {.entries = 0};
     int rc = add_groups(s, operator_id | STORE_DEADLINE_OPERATOR, layout,
-                        (struct group_span){shard, 1}, size, e);
+                        (struct group_span){shard, 1, SHARD_COUNTED_MAX}, size, e);
     if (rc == 0 && size->kind != SIZE_EXACT) {
         rc = estimate_panes(s, operator_id, layout, shard, &estimate, e);
     }
@@ -328,7 +313,6 @@ static int measure_shard(struct store *s, uint16_t operator_id, enum state_layou
 int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layout layout,
                          uint32_t shards, struct state_size *result, struct error *e)
 {
-    bool has_panes = !is_by_key(layout);
     int rc = 0;
     *result = (struct state_size){.kind = SIZE_EXACT};
     for (uint32_t shard = 0; shard < SHARD_COUNT && rc == 0; shard++) {
@@ -343,7 +327,5 @@ int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layou
             add_size(result, &one);
         }
     }
-    rc = rc == 0 && !has_panes ? add_expiring(s, operator_id, shards, result, e) : rc;
-    rc = rc == 0 && !has_panes ? add_parts(s, STORE_PARTS, operator_id, shards, result, e) : rc;
-    return rc == 0 && !has_panes ? add_parts(s, STORE_STATE, operator_id, shards, result, e) : rc;
+    return rc == 0 && is_by_key(layout) ? add_rest(s, operator_id, shards, result, e) : rc;
 }
