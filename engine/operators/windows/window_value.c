@@ -435,7 +435,7 @@ int window_value_write(const struct state_subject *s, struct slice value, struct
         return error_set(e, MILL_EINVAL, "the value of %s must be a number%s", s->kind,
                          is_count ? " up to 2^53" : "");
     }
-    struct arena arena = {0};
+    OWNED_ARENA arena = {0};
     if (text_ends_with(s->kind, "_sum")) {
         struct mill_sum sum = {.arena = &arena};
         mill_sum_add(&sum, &number);
@@ -444,6 +444,5 @@ int window_value_write(const struct state_subject *s, struct slice value, struct
         number.len = 1;
     }
     combine_write(&number, into);
-    arena_deinit(&arena);
     return 0;
 }

@@ -20,7 +20,6 @@ void keyset_init(struct keyset *s, uint32_t count_max, size_t bytes_max)
     s->mask = KEYSET_BUCKETS_MIN - 1;
     s->buckets = memory_zero(KEYSET_BUCKETS_MIN, sizeof *s->buckets);
     alloc_keys(s, KEYSET_BUCKETS_MIN / 2 + 1);
-    arena_init(&s->arena);
 }
 
 void keyset_deinit(struct keyset *s)

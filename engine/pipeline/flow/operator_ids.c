@@ -56,7 +56,7 @@ static char *make_unique(const struct texts *bases, const char *base)
 void operator_ids_make(const struct graph *g, const struct identity_set *identities,
                        struct texts *ids)
 {
-    struct texts bases = {0};
+    OWNED_TEXTS bases = {0};
     /* For each operator: the nearest operator at or before it that has its own id. */
     OWNED uint32_t *anchors = memory_zero(g->operator_count + 1, sizeof *anchors);
     *ids = (struct texts){0};
@@ -72,5 +72,4 @@ void operator_ids_make(const struct graph *g, const struct identity_set *identit
         texts_add(ids, make_unique(&bases, base));
         texts_add(&bases, base);
     }
-    texts_clear(&bases);
 }

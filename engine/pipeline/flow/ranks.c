@@ -51,11 +51,6 @@ static bool is_worse(const struct kept *a, const struct kept *b)
     return ranked_compare(&a->rank, &b->rank) > 0;
 }
 
-static void sift_down(struct kept_list *l)
-{
-    SIFT_DOWN(l->entries, l->count, is_worse);
-}
-
 static void grow(struct table *t, struct kept_list *l)
 {
     uint32_t capacity = l->capacity == 0 ? 1 : l->capacity * 2;
@@ -96,7 +91,7 @@ static void keep(struct table *t, uint32_t slot, const struct ranked *rank,
     check(!t->entry.failed);
     if (is_full) {
         set_entry(t, &l->entries[0], rank);
-        sift_down(l);
+        SIFT_DOWN(l->entries, l->count, is_worse);
     } else {
         if (l->count == l->capacity) {
             grow(t, l);

@@ -62,18 +62,13 @@ bool settings_are_equal(const struct settings *a, const struct settings *b)
     return are_equal;
 }
 
-static const char *copy_text(const char *text, struct arena *arena)
-{
-    return text == NULL ? NULL : arena_copy(arena, text, strlen(text) + 1);
-}
-
 struct settings settings_copy(const struct settings *s, struct arena *arena)
 {
     struct setting *items = arena_alloc(arena, (s->count + 1) * sizeof *items);
     for (uint32_t i = 0; i < s->count; i++) {
         items[i] = s->items[i];
-        items[i].name = copy_text(s->items[i].name, arena);
-        items[i].text = copy_text(s->items[i].text, arena);
+        items[i].name = arena_text(arena, s->items[i].name);
+        items[i].text = arena_text(arena, s->items[i].text);
     }
     return (struct settings){items, s->count};
 }

@@ -365,19 +365,14 @@ static int apply_fragments(struct store *store, const struct epoch_record *recor
     return rc >= 0 ? FAILPOINT_RESULT(redo_after_apply, e) : rc;
 }
 
-static int finish_fragments(struct store *store, uint64_t epoch, struct error *e)
-{
-    int rc = remove_fragments(store, epoch + 1, e);
-    return rc == 0 ? FAILPOINT_RESULT(redo_after_delete, e) : rc;
-}
-
 int delta_committed(struct delta *d, const struct epoch_record *record, struct error *e)
 {
     int rc = 0;
     d->is_ahead = false;
     if (record->redo_fragments > 0 && d->store->viewed == NULL) {
         rc = apply_fragments(d->store, record, &d->sorted, e);
-        rc = rc == 0 ? finish_fragments(d->store, record->number, e) : rc;
+        rc = rc == 0 ? remove_fragments(d->store, record->number + 1, e) : rc;
+        rc = rc == 0 ? FAILPOINT_RESULT(redo_after_delete, e) : rc;
         d->fragment_count = 0;
     }
     return rc;

@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "pipeline/data/key.h"
 #include "pipeline/state/fragment.h"
 #include "pipeline/state/sorted_changes.h"
 
@@ -57,15 +56,10 @@ void fragment_list_clear(struct fragment_list *l)
     *l = (struct fragment_list){0};
 }
 
-static int compare_keys(struct slice a, struct slice b)
-{
-    return key_compare(a.data, a.size, b.data, b.size);
-}
-
 static int compare_starts(const void *a, const void *b)
 {
-    return compare_keys(((const struct fragment_start *)a)->key,
-                        ((const struct fragment_start *)b)->key);
+    return slice_compare(((const struct fragment_start *)a)->key,
+                         ((const struct fragment_start *)b)->key);
 }
 
 /* Go to the next change of an open fragment. At its end, the last open fragment takes its place. */
@@ -96,7 +90,7 @@ static const struct open_fragment *find_least(const struct merging *m)
 {
     const struct open_fragment *least = NULL;
     for (const struct open_fragment *f = m->open; f < m->open + m->open_count; f++) {
-        int order = least == NULL ? -1 : compare_keys(f->at.key, least->at.key);
+        int order = least == NULL ? -1 : slice_compare(f->at.key, least->at.key);
         least = order < 0 || (order == 0 && f->number > least->number) ? f : least;
     }
     return least;
@@ -107,7 +101,7 @@ static const struct open_fragment *find_next(struct merging *m)
 {
     const struct open_fragment *least = find_least(m);
     while (m->opened < m->list->count &&
-           (least == NULL || compare_keys(m->list->items[m->opened].key, least->at.key) <= 0)) {
+           (least == NULL || slice_compare(m->list->items[m->opened].key, least->at.key) <= 0)) {
         m->is_crowded = m->open_count == OPEN_MAX || m->open_bytes > OPEN_BYTES_MAX;
         m->rc = m->is_crowded ? 0 : open_next(m);
         if (m->is_crowded || m->rc != 0) {

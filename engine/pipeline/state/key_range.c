@@ -9,7 +9,7 @@
 
 static bool is_before(struct slice a, struct slice b)
 {
-    return key_compare(a.data, a.size, b.data, b.size) < 0;
+    return slice_compare(a, b) < 0;
 }
 
 static bool is_wanted(const struct key_range *r, struct slice key)

@@ -20,25 +20,22 @@ static char *make_key(uint32_t shard, const char *name, struct slice *key)
 void shard_note_put(struct store_batch *b, uint32_t shard, const char *name, struct slice value)
 {
     struct slice key;
-    char *bytes = make_key(shard, name, &key);
+    OWNED char *bytes = make_key(shard, name, &key);
     store_batch_put(b, STORE_STATE, key, value);
-    memory_free(bytes);
 }
 
 void shard_note_remove(struct store_batch *b, uint32_t shard, const char *name)
 {
     struct slice key;
-    char *bytes = make_key(shard, name, &key);
+    OWNED char *bytes = make_key(shard, name, &key);
     store_batch_remove(b, STORE_STATE, key);
-    memory_free(bytes);
 }
 
 int shard_note_find(struct store *s, uint32_t shard, const char *name, struct buffer *value,
                     struct error *e)
 {
     struct slice key;
-    char *bytes = make_key(shard, name, &key);
+    OWNED char *bytes = make_key(shard, name, &key);
     int rc = store_get(s, STORE_STATE, key, value, e);
-    memory_free(bytes);
     return rc == 0 ? 1 : rc == MILL_ENOENT ? 0 : rc;
 }

@@ -204,61 +204,49 @@ static size_t find_torn_record(const struct buffer *log)
 
 /* --- files --- */
 
-/* Names are numbers with leading zeros, and may grow longer, so compare them as numbers. */
-static int keep_newest(void *context, const char *name)
+static int cut(const char *path, size_t size, struct error *e)
 {
-    char **newest = context;
-    if (!text_ends_with(name, ".log")) {
-        return 0;
-    }
-    if (*newest == NULL || strtoull(name, NULL, 10) > strtoull(*newest, NULL, 10)) {
-        memory_free(*newest);
-        *newest = memory_text(name);
-    }
-    return 0;
+    struct disk_file f = {.fd = -1};
+    int rc = disk_open(&disk_real, path, DISK_UPDATE, &f, e);
+    rc = rc == 0 ? disk_truncate(&disk_real, &f, size, e) : rc;
+    rc = rc == 0 ? disk_sync(&disk_real, &f, e) : rc;
+    disk_close(&disk_real, &f);
+    return rc;
 }
 
-static int cut(const struct disk *d, const char *path, size_t size, struct error *e)
+static int repair(const char *path, struct error *e)
 {
-    struct disk_file f;
-    int rc = disk_open(d, path, DISK_UPDATE, &f, e);
+    OWNED_BUFFER log = {.max = READ_BYTES_MAX};
+    int rc = disk_read(&disk_real, path, &log, e);
+    size_t start = rc == 0 ? find_torn_record(&log) : NOTHING_IS_TORN;
+    if (start == NOTHING_IS_TORN) {
+        return rc;
+    }
+    check(start < log.size);
+    rc = cut(path, start, e);
     if (rc != 0) {
         return rc;
     }
-    rc = disk_truncate(d, &f, size, e);
-    rc = rc == 0 ? disk_sync(d, &f, e) : rc;
-    disk_close(d, &f);
-    return rc;
-}
-
-static int repair(const struct disk *d, const char *path, struct error *e)
-{
-    OWNED_BUFFER log = {.max = READ_BYTES_MAX};
-    int rc = disk_read(d, path, &log, e);
-    size_t start = rc == 0 ? find_torn_record(&log) : NOTHING_IS_TORN;
-    if (start != NOTHING_IS_TORN) {
-        check(start < log.size);
-        rc = cut(d, path, start, e);
-        rc = rc == 0 ? 1 : rc;
-    }
-    if (rc == 1) {
-        log_warn(
-            "discarded the last write, of which only a part is on disk; file=%s from=%zu to=%zu",
-            path, start, log.size);
-    }
-    return rc;
+    log_warn("discarded the last write, of which only a part is on disk; file=%s from=%zu to=%zu",
+             path, start, log.size);
+    return 1;
 }
 
 int store_log_repair(const char *folder, struct error *e)
 {
-    char *newest = NULL;
-    int rc = disk_list(&disk_real, folder, keep_newest, &newest, e);
-    if (rc == 0 && newest != NULL) {
-        OWNED char *path = text_path(folder, newest);
-        rc = repair(&disk_real, path, e);
+    OWNED char *newest = NULL;
+    uint64_t newest_number = 0;
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, folder, &rc, e) {
+        /* Names are numbers with leading zeros, and may grow longer, so compare them as numbers. */
+        uint64_t number = strtoull(file.name, NULL, 10);
+        if (text_ends_with(file.name, ".log") && (newest == NULL || number > newest_number)) {
+            memory_free(newest);
+            newest = memory_text(file.path);
+            newest_number = number;
+        }
     }
-    memory_free(newest);
-    return rc;
+    return rc == 0 && newest != NULL ? repair(newest, e) : rc;
 }
 
 int store_log_verify(const char *path, struct error *e)

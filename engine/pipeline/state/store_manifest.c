@@ -22,19 +22,6 @@ static uint64_t number_of(struct buffer *current)
     return strtoull(current->data + strlen(NAME), NULL, 10);
 }
 
-static int stat_file(const struct disk *d, const char *folder, struct store_manifest *m,
-                     struct error *e)
-{
-    OWNED char *name = text_format(NAME "%06" PRIu64, m->number);
-    OWNED char *path = text_path(folder, name);
-    struct disk_entry entry;
-    int rc = disk_stat(d, path, &entry, e);
-    if (rc == 0) {
-        m->bytes = entry.size;
-    }
-    return rc;
-}
-
 int store_manifest_stat(const char *folder, struct store_manifest *m, struct error *e)
 {
     *m = (struct store_manifest){0};
@@ -43,7 +30,10 @@ int store_manifest_stat(const char *folder, struct store_manifest *m, struct err
     int rc = disk_read(&disk_real, path, &current, e);
     if (rc == 0) {
         m->number = number_of(&current);
-        rc = stat_file(&disk_real, folder, m, e);
+        OWNED char *file = text_format("%s/" NAME "%06" PRIu64, folder, m->number);
+        struct disk_entry entry;
+        rc = disk_stat(&disk_real, file, &entry, e);
+        m->bytes = rc == 0 ? entry.size : 0;
     }
     /* Leave a missing or damaged CURRENT for RocksDB to report. */
     return rc == MILL_ENOENT || rc == MILL_ELIMIT ? 0 : rc;

@@ -237,15 +237,11 @@ static int memory_get_many(struct store *s, struct store_lookup *l, struct error
     return rc == 0 ? 0 : error_set(e, rc, "state in memory: %s", error_text(rc));
 }
 
-static bool fails_now(struct memory_store *m)
+static int memory_write(struct store *s, const struct store_batch *b, bool sync, struct error *e)
 {
-    return m->fail_after > 0 && --m->fail_after == 0 && m->fail_code != 0;
-}
-
-static int write_alone(struct memory_store *m, const struct store_batch *b, bool sync,
-                       struct error *e)
-{
-    if (fails_now(m)) {
+    struct memory_store *m = (struct memory_store *)s;
+    LOCKED(&m->writing);
+    if (m->fail_after > 0 && --m->fail_after == 0 && m->fail_code != 0) {
         return error_set(e, m->fail_code, "state in memory: told to fail: %s",
                          error_text(m->fail_code));
     }
@@ -263,13 +259,6 @@ static int write_alone(struct memory_store *m, const struct store_batch *b, bool
         hold_all(m->synced, m->roots);
     }
     return 0;
-}
-
-static int memory_write(struct store *s, const struct store_batch *b, bool sync, struct error *e)
-{
-    struct memory_store *m = (struct memory_store *)s;
-    LOCKED(&m->writing);
-    return write_alone(m, b, sync, e);
 }
 
 static const struct node *first_from(const struct node *n, struct slice key, bool behind)

@@ -159,13 +159,11 @@ int store_read_get_many(struct store *base, struct store_lookup *l, struct error
     for (uint32_t i = 0; i < l->count && !has_recent; i++) {
         ask_for(&asked, l, i);
     }
-    struct arena copies;
-    arena_init(&copies);
+    OWNED_ARENA copies = {0};
     uint32_t done = store_neighbors_find(s, l, &asked, &copies);
     struct store_asked rest = {asked.count - done, places + done, keys + done, sizes + done};
     int rc = rest.count > 0 ? find_in_tables(s, l, &rest, values, e) : 0;
     rc = rc == 0 ? copy_values(s, l, e) : rc;
-    arena_deinit(&copies);
     for (uint32_t i = 0; i < rest.count; i++) {
         rocksdb_pinnableslice_destroy(values[i]);
     }

@@ -57,13 +57,8 @@ static int open_database(struct rocksdb_store *s, bool create, struct error *e)
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds && s->is_scratch; i++) {
         rocksdb_options_set_disable_auto_compactions(kinds[i], 1);
     }
-    const rocksdb_options_t *options[STORE_HANDLE_COUNT];
-    for (int i = 0; i < STORE_HANDLE_COUNT; i++) {
-        options[i] = i == STORE_STATE + 1   ? state
-                     : i == STORE_REDO + 1  ? redo
-                     : i == STORE_PARTS + 1 ? parts
-                                            : small;
-    }
+    /* In the order of `names`. */
+    const rocksdb_options_t *options[] = {small, small, state, small, redo, parts};
     char *text = NULL;
     s->db = rocksdb_open_column_families(database, s->path, STORE_HANDLE_COUNT, names, options,
                                          s->handles, &text);

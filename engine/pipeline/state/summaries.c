@@ -42,7 +42,6 @@ void summaries_init(struct summaries *s, const struct summary_schema *form, size
 {
     *s = (struct summaries){.form = form, .bytes_max = bytes_max};
     keyset_init(&s->elements, ELEMENTS_MAX, SIZE_MAX / 2);
-    arena_init(&s->arena);
     buffer_init(&s->key, LIMIT_KEY_BYTES_MAX + sizeof(uint32_t));
     buffer_init(&s->value, LIMIT_RECORD_BYTES_MAX);
     buffer_init(&s->sketch_bytes, SIZE_MAX / 2);

@@ -51,7 +51,6 @@ void table_init(struct table *t, size_t bytes_max)
 {
     *t = (struct table){.bytes_max = bytes_max, .generation = 1, .round = 1};
     keyset_init(&t->keys, TABLE_KEYS_MAX, SIZE_MAX / 2);
-    arena_init(&t->arena);
     buffer_init(&t->pane_key, ELEMENT_KEY_BYTES_MAX);
     buffer_init(&t->entry, LIMIT_RECORD_BYTES_MAX + KIB);
     grow_slots(t, TABLE_SLOTS_MIN);

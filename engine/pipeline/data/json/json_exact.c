@@ -286,7 +286,6 @@ static const char *read_value(struct reading *r, struct slice text, bool is_insi
 const char *json_exact_read(struct slice text, bool keeps_texts, struct buffer *into)
 {
     struct reading r = {.keeps_texts = keeps_texts, .into = into};
-    arena_init(&r.arena);
     const char *wrong = read_value(&r, json_trim(text), false);
     arena_deinit(&r.arena);
     return wrong;

@@ -92,7 +92,7 @@ static int damaged(struct error *e)
 
 int state_line_read_stored(const struct state_line *line, struct buffer *into, struct error *e)
 {
-    struct arena arena = {.bytes = 0};
+    OWNED_ARENA arena = {0};
     struct mill_cell text = {.kind = MILL_EMPTY};
     size_t size = SIZE_MAX;
     if (line->stored.size > 0) {
@@ -101,7 +101,6 @@ int state_line_read_stored(const struct state_line *line, struct buffer *into, s
     if (text.kind == MILL_STRING && buffer_reserve(into, (size_t)text.len + 1) == 0) {
         size = json_read_base64(text.ptr, text.len, (uint8_t *)into->data);
     }
-    arena_deinit(&arena);
     if (size == SIZE_MAX || size < sizeof(uint32_t)) {
         return damaged(e);
     }

@@ -60,7 +60,6 @@ int expiring_begin(struct expiring *x, const struct expiring_options *o, struct 
         .writer = {.place = o->place, .epoch = o->epoch, .packs = o->packs},
         .blocks.max = BLOCKS_AT_ONCE * (EXPIRING_BLOCK_BYTES_MAX + 1),
     };
-    arena_init(&x->values);
     int rc = expiring_note_read(&o->place, &x->stored, e);
     x->writer.note = x->stored;
     x->writer.now_ms = take_time(&x->writer.note, o->time);

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/memory.h"
 #include "base/profile/activity.h"
+#include "base/search.h"
 #include "base/thread.h"
 #include "pipeline/data/key.h"
 
@@ -71,16 +72,7 @@ static inline int compare_entry(const struct page *p, uint32_t index, struct sli
 /* Returns the first entry, from `low` on, whose key is not smaller than `key`. */
 static uint32_t entry_of_key(const struct page *p, uint32_t low, struct slice key)
 {
-    uint32_t high = p->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (compare_entry(p, middle, key) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return low + SEARCH_COUNT(i, p->count - low, compare_entry(p, low + i, key) < 0);
 }
 
 static inline struct prefix prefix_of(struct slice key)
