@@ -666,11 +666,6 @@ static bool lacks_first_record(const struct graph_stage *stage, const struct sta
     return false;
 }
 
-static bool waits_for_end(const struct stage_task *t)
-{
-    return held_has_note(t, ~t->ignored_shards);
-}
-
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct alert_moment at = alert_moment_of(stage, t);
@@ -693,7 +688,7 @@ const struct stage_ops stage_alerts = {
     .follows_changes = true,
     .run = run,
     .is_idle = is_idle,
-    .waits_for_end = waits_for_end,
+    .waits_for_end = held_waits_for_end,
     .has_expired = has_expired,
     .count_held = held_count,
     .holds_before = held_has_due,

@@ -37,11 +37,8 @@ int outcomes_add_entry(struct mill_shuffle *s, struct slice key, uint64_t origin
         .origin = origin,
         .cell = *cell,
     };
-    int rc = shuffle_add_entry(s, &entry);
-    if (rc != 0) {
-        check(s->error.code != 0); /* an answer is no larger than a record */
-        *e = s->error;
-    }
+    int rc = shuffle_put(s, &entry, e);
+    check(rc == 0 || s->error.code != 0); /* an answer is no larger than a record */
     return rc;
 }
 

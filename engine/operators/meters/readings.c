@@ -378,7 +378,7 @@ static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 
 static bool waits_for_end(const struct stage_task *t)
 {
-    return held_has_note(t, ~t->ignored_shards) || meter_has_open_keys(t);
+    return held_waits_for_end(t) || meter_has_open_keys(t);
 }
 
 const struct stage_ops stage_readings = {

@@ -661,11 +661,6 @@ bool with_state_is_idle(const struct graph_stage *stage, const struct stage_task
     return !has_held && !has_due_timers(stage, t, with_state_timers_due(stage, t));
 }
 
-bool with_state_waits_for_end(const struct stage_task *t)
-{
-    return held_has_note(t, ~t->ignored_shards);
-}
-
 static bool has_expired(const struct graph_stage *stage, const struct stage_task *t)
 {
     bool is_by_event = is_by_time(stage) ||
@@ -679,7 +674,7 @@ const struct stage_ops stage_with_state = {
     .has_values = true,
     .run = run,
     .is_idle = with_state_is_idle,
-    .waits_for_end = with_state_waits_for_end,
+    .waits_for_end = held_waits_for_end,
     .has_expired = has_expired,
     .count_held = held_count,
     .holds_before = held_has_due,
@@ -690,7 +685,7 @@ const struct stage_ops stage_time_order = {
     .form_of = call_forms_of_time_order,
     .run = run,
     .is_idle = with_state_is_idle,
-    .waits_for_end = with_state_waits_for_end,
+    .waits_for_end = held_waits_for_end,
     .count_held = held_count,
     .holds_before = held_has_due,
 };

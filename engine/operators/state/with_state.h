@@ -1,6 +1,6 @@
 /*
  * The stage of map_with_state, for the stages of other rooms that have its calls, timers and held
- * records. The first three functions are those of struct stage_ops with the same name.
+ * records. The first two functions are those of struct stage_ops with the same name.
  */
 #pragma once
 
@@ -10,7 +10,6 @@
 /** @param machine  keeps the states; NULL: a function of the script does */
 int with_state_run(struct stage_chunk *c, struct call_machine *machine, struct error *e);
 bool with_state_is_idle(const struct graph_stage *stage, const struct stage_task *t);
-bool with_state_waits_for_end(const struct stage_task *t);
 
 /** Returns which held records are due in the epoch. The caller adds what takes them. */
 struct held_release with_state_release(const struct graph_stage *stage, const struct stage_task *t);

@@ -263,7 +263,7 @@ const struct stage_ops stage_trailing = {
     .has_values = true,
     .run = run_trailing,
     .is_idle = with_state_is_idle,
-    .waits_for_end = with_state_waits_for_end,
+    .waits_for_end = held_waits_for_end,
     .count_held = held_count,
     .holds_before = held_has_due,
 };

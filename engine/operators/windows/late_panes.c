@@ -56,40 +56,34 @@ struct reading {
     const struct corrections *corrections;
     late_run_fn fn;
     void *context;
-    struct buffer key;
 };
 
-/* Read the marks of one run, and call the function. @return as merge_next */
-static int read_run(struct reading *r, struct merge *m, const struct shuffle_entry **entry,
-                    struct error *e)
-{
-    const struct corrections *k = r->corrections;
-    const struct window_shape *s = &k->stage->window;
-    buffer_clear(&r->key);
-    int rc = buffer_append(&r->key, (*entry)->key, (*entry)->key_size);
-    check(rc == 0);
-    struct late_run run = {.key = buffer_slice(&r->key)};
-    struct late_run next;
-    find_kept(k, (int64_t)(*entry)->order, &run);
-    while ((rc = merge_next(m, entry, e)) == 1 &&
-           slice_equal(run.key, (struct slice){(*entry)->key, (*entry)->key_size}) &&
-           find_kept(k, (int64_t)(*entry)->order, &next) &&
-           next.first_ms <= run.last_ms + s->slide_ms) {
-        run.last_ms = next.last_ms;
-    }
-    int64_t end_ms = run.last_ms + s->size_ms;
-    run.panes_from_ms = run.first_ms > 0 ? run.first_ms : 0;
-    run.panes_to_ms = end_ms <= k->task.stored_until_ms ? end_ms : k->task.stored_until_ms + 1;
-    int called = rc >= 0 ? r->fn(r->context, &run, e) : rc;
-    return called != 0 ? called : rc;
-}
-
+/* Gather the marks into runs, and call the function for each. */
 static int read_runs(void *context, struct merge *m, struct error *e)
 {
-    const struct shuffle_entry *entry = NULL;
-    int rc = merge_next(m, &entry, e);
-    while (rc == 1) {
-        rc = read_run(context, m, &entry, e);
+    struct reading *r = context;
+    const struct corrections *k = r->corrections;
+    const struct window_shape *s = &k->stage->window;
+    OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX + KIB};
+    const struct shuffle_entry *mark = NULL;
+    int rc = shard_step(m, &mark, e);
+    while (rc == 0 && mark != NULL) {
+        buffer_clear(&key);
+        rc = buffer_append(&key, mark->key, mark->key_size);
+        check(rc == 0);
+        struct late_run run = {.key = buffer_slice(&key)};
+        struct late_run next;
+        find_kept(k, (int64_t)mark->order, &run);
+        while ((rc = shard_step(m, &mark, e)) == 0 && mark != NULL &&
+               slice_equal(run.key, (struct slice){mark->key, mark->key_size}) &&
+               find_kept(k, (int64_t)mark->order, &next) &&
+               next.first_ms <= run.last_ms + s->slide_ms) {
+            run.last_ms = next.last_ms;
+        }
+        int64_t end_ms = run.last_ms + s->size_ms;
+        run.panes_from_ms = run.first_ms > 0 ? run.first_ms : 0;
+        run.panes_to_ms = end_ms <= k->task.stored_until_ms ? end_ms : k->task.stored_until_ms + 1;
+        rc = rc == 0 ? r->fn(r->context, &run, e) : rc;
     }
     return rc;
 }
@@ -99,8 +93,6 @@ int late_panes_each(struct late_panes *l, late_run_fn fn, void *context, struct 
     if (!l->corrections->is_on) {
         return 0;
     }
-    struct reading r = {l->corrections, fn, context, {.max = LIMIT_KEY_BYTES_MAX + KIB}};
-    int rc = shard_read_own(&l->corrections->task, &l->marks, read_runs, &r, e);
-    buffer_deinit(&r.key);
-    return rc;
+    struct reading r = {l->corrections, fn, context};
+    return shard_read_own(&l->corrections->task, &l->marks, read_runs, &r, e);
 }

@@ -3,7 +3,6 @@
 #include "base/failpoint.h"
 #include "base/min_max.h"
 #include "operators/windows/window_part.h"
-#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 
 #define FLAG           ((uint64_t)1 << 63)
@@ -126,8 +125,7 @@ static int put_item(const struct stage_chunk *c, struct slice key, const struct 
     buffer_clear(value);
     add_time_and_totals(value, s->span.first_ms, &s->parts);
     if (!window_part_put(c, part, value)) {
-        return error_set(e, MILL_ELIMIT, "%s: a window's value is larger than 16 MiB",
-                         dead_letter_label(c->h, c->stage->operator_id));
+        return window_part_too_large(c, e);
     }
     state_put(STATE_OF(c->task), item_of(key, s->home, s->span.last_ms, name), buffer_slice(value));
     return 0;

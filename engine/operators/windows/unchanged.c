@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "operators/windows/window_part.h"
 #include "pipeline/data/key.h"
-#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/shard.h"
 
 #define PARTS_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
@@ -41,15 +41,7 @@ static int add(struct unchanged *u, struct slice key, int64_t end_ms, struct shu
     entry.key = full.data;
     entry.key_size = (uint32_t)full.size;
     entry.key_group = first_group_of_shard(u->c->task->shard);
-    int rc = shuffle_add_entry(&u->parts, &entry);
-    if (rc == MILL_ELIMIT) {
-        return error_set(e, rc, "%s: a window's value is larger than 16 MiB",
-                         dead_letter_label(u->c->h, u->c->stage->operator_id));
-    }
-    if (rc != 0) {
-        *e = u->parts.error;
-    }
-    return rc;
+    return window_part_add(u->c, &u->parts, &entry, e);
 }
 
 int unchanged_leave_out(struct unchanged *u, struct slice key, int64_t end_ms, struct error *e)

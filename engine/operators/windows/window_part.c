@@ -62,6 +62,12 @@ static int get_summary(const struct stage_chunk *c, struct slice bytes, struct m
     return 0;
 }
 
+int window_part_too_large(const struct stage_chunk *c, struct error *e)
+{
+    return error_set(e, MILL_ELIMIT, "%s: a window's value is larger than 16 MiB",
+                     dead_letter_label(c->h, c->stage->operator_id));
+}
+
 int window_part_get(const struct stage_chunk *c, struct slice bytes, struct mill_cell *cell,
                     struct error *e)
 {

@@ -23,6 +23,16 @@
 bool window_part_put(const struct stage_chunk *c, const struct mill_cell *cell,
                      struct buffer *into);
 
+/** Report a value that cannot be stored. @return MILL_ELIMIT */
+int window_part_too_large(const struct stage_chunk *c, struct error *e);
+/** Add a part to a shuffle of the stage's own. @return as shuffle_put */
+static inline int window_part_add(const struct stage_chunk *c, struct mill_shuffle *to,
+                                  const struct shuffle_entry *entry, struct error *e)
+{
+    int rc = shuffle_put(to, entry, e);
+    return rc == MILL_ELIMIT ? window_part_too_large(c, e) : rc;
+}
+
 /** Read a part into a cell that borrows the bytes. @return 0, MILL_ECORRUPT */
 int window_part_get(const struct stage_chunk *c, struct slice bytes, struct mill_cell *cell,
                     struct error *e);

@@ -41,7 +41,6 @@
 #include "pipeline/flow/combine.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/merge.h"
-#include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/state/value_version.h"
@@ -100,20 +99,6 @@ static uint16_t group_of(struct slice key)
 
 /* --- what a pane adds to windows --- */
 
-static int add_entry(struct window_run *w, struct mill_shuffle *to,
-                     const struct shuffle_entry *entry, struct error *e)
-{
-    int rc = shuffle_add_entry(to, entry);
-    if (rc == MILL_ELIMIT) {
-        return error_set(e, rc, "%s: a window's value is larger than 16 MiB",
-                         dead_letter_label(w->c->h, w->c->stage->operator_id));
-    }
-    if (rc != 0) {
-        *e = to->error;
-    }
-    return rc;
-}
-
 static int add_part(struct window_run *w, int64_t end_ms, const struct shuffle_entry *part,
                     struct error *e)
 {
@@ -125,7 +110,7 @@ static int add_part(struct window_run *w, int64_t end_ms, const struct shuffle_e
     entry.key = full.data;
     entry.key_size = (uint32_t)full.size;
     entry.key_group = first_group_of_shard(w->c->task->shard);
-    return add_entry(w, w->windows, &entry, e);
+    return window_part_add(w->c, w->windows, &entry, e);
 }
 
 /* Add a part to those of its windows that give a result. */
@@ -147,7 +132,7 @@ static int contribute(struct window_run *w, const struct pane_part *p, struct wi
     };
     if (w->slides) {
         bool is_in_closed = p->pane_ms < window_open_from(s, w->now_ms);
-        return is_in_closed ? add_entry(w, &w->closing, &part, e) : 0;
+        return is_in_closed ? window_part_add(w->c, &w->closing, &part, e) : 0;
     }
     int64_t last = window_last(s, p->pane_ms);
     int rc = 0;
@@ -244,8 +229,7 @@ static int put(struct window_run *w, uint32_t i, struct error *e)
     }
     buffer_clear(value);
     if (!window_part_put(w->c, &kept, value)) {
-        return error_set(e, MILL_ELIMIT, "%s: a window's value is larger than 16 MiB",
-                         dead_letter_label(w->c->h, w->c->stage->operator_id));
+        return window_part_too_large(w->c, e);
     }
     if (w->idle.has_values) {
         idle_keys_put_group(&w->idle, i, buffer_slice(value));
@@ -374,7 +358,7 @@ static int add_migrating(void *context, const struct key_item *item, struct erro
         .key_group = first_group_of_shard(w->c->task->shard),
         .cell = {.kind = MILL_NUMBER},
     };
-    return add_entry(w, &w->migrating, &mark, e);
+    return window_part_add(w->c, &w->migrating, &mark, e);
 }
 
 static int read_touched(void *context, struct merge *m, struct error *e)
@@ -515,7 +499,7 @@ static int recall_run(void *context, const struct late_run *run, struct error *e
         .origin = (uint64_t)(run->last_ms + w->shape->size_ms),
         .cell = {.kind = MILL_NUMBER},
     };
-    return rc == 0 && w->slides ? add_entry(w, &w->closing, &mark, e) : rc;
+    return rc == 0 && w->slides ? window_part_add(w->c, &w->closing, &mark, e) : rc;
 }
 
 /* --- sliding --- */
@@ -529,11 +513,6 @@ struct sliding {
     uint32_t stored_capacity;
     uint32_t stored_at; /* the first stored pane that is not before the current window */
 };
-
-static bool continues(struct slice key, const struct shuffle_entry *entry)
-{
-    return key.size == entry->key_size && memcmp(key.data, entry->key, key.size) == 0;
-}
 
 /* Make a key's windows that begin from `start` to `last`, from the panes in the queue. */
 static int slide(struct window_run *w, struct sliding *k, int64_t start, int64_t last,
@@ -600,7 +579,7 @@ static int slide_key(struct window_run *w, struct merge *m, const struct shuffle
                                     .key_group = (*entry)->key_group,
                                     .input = INPUT_PANE};
     rc = 1;
-    while (rc == 1 && continues(key, *entry)) {
+    while (rc == 1 && slice_equal(key, (struct slice){(*entry)->key, (*entry)->key_size})) {
         int slid = 0;
         if ((*entry)->input == INPUT_RUN) {
             slid = slide(w, k, (int64_t)(*entry)->order - size_ms,

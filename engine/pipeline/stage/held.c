@@ -86,6 +86,11 @@ bool held_has_note(const struct stage_task *t, uint32_t shards)
     return false;
 }
 
+bool held_waits_for_end(const struct stage_task *t)
+{
+    return held_has_note(t, ~t->ignored_shards);
+}
+
 struct stage_held held_count(const struct state_place *at)
 {
     struct held_note sum = {0};
@@ -157,7 +162,7 @@ static int take_records(struct sorting *s, struct reader *in, uint64_t until_ms,
                 .position = r.position,
             };
             s->note.held.records--;
-            s->note.held.bytes -= held_record_bytes(in, &next);
+            s->note.held.bytes -= reader_left(in) - reader_left(&next);
             rc = add_record(s, record, e);
         }
         *in = next;
@@ -230,13 +235,6 @@ bool held_has_due(const struct stage_task *t, uint64_t until_ms)
 
 /* --- giving what is due --- */
 
-static int pass_own(struct sorting *s, struct error *e)
-{
-    int rc = merge_next(&s->own, &s->next_own, e);
-    s->next_own = rc == 1 ? s->next_own : NULL;
-    return rc == 1 ? 0 : rc;
-}
-
 /* Give the stage's own entries up to a record. @param until  NULL: all */
 static int give_own(struct sorting *s, const struct shuffle_entry *until, struct error *e)
 {
@@ -244,7 +242,7 @@ static int give_own(struct sorting *s, const struct shuffle_entry *until, struct
     while (rc == 0 && s->next_own != NULL &&
            (until == NULL || shuffle_compare(s->next_own, until) <= 0)) {
         rc = s->release->take(s->release->context, s->next_own, e);
-        rc = rc == 0 ? pass_own(s, e) : rc;
+        rc = rc == 0 ? shard_step(&s->own, &s->next_own, e) : rc;
     }
     return rc;
 }
@@ -317,7 +315,7 @@ static int give_due(struct sorting *s, struct error *e)
     const struct stage_task *t = s->c->task;
     shuffle_seal(s->release->own);
     int rc = merge_open(&s->own, &s->release->own, 1, t->shard, e);
-    rc = rc == 0 ? pass_own(s, e) : rc;
+    rc = rc == 0 ? shard_step(&s->own, &s->next_own, e) : rc;
     rc =
         rc == 0 && s->takes_new && !shard_has_spilled(t) ? shard_read(t, NULL, give_new, s, e) : rc;
     rc = rc == 0 ? give_own(s, NULL, e) : rc;

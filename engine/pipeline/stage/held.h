@@ -57,6 +57,8 @@ int held_release(struct stage_chunk *c, const struct held_release *r, struct err
 
 /** Whether any of the given shards has a note, or cannot be read. @param shards a bit for each */
 bool held_has_note(const struct stage_task *t, uint32_t shards);
+/** As stage_ops.waits_for_end. */
+bool held_waits_for_end(const struct stage_task *t);
 /** Whether a shard has a record before a time, or cannot be read. */
 bool held_has_due(const struct stage_task *t, uint64_t until_ms);
 /**

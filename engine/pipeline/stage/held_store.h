@@ -52,12 +52,6 @@ static inline int held_next_record(struct reader *in, struct held_record *r, str
     return is_sound ? 1 : held_damaged(e);
 }
 
-/** The bytes that a record of a block has, by the reader before and after it. */
-static inline size_t held_record_bytes(const struct reader *before, const struct reader *after)
-{
-    return reader_left(before) - reader_left(after);
-}
-
 extern const struct note_type held_note_type;
 
 /** @param n  out: an empty note if there is none. @return as state_note_read */
