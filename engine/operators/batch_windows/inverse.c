@@ -19,7 +19,6 @@
  */
 #include <string.h>
 
-#include "base/hash.h"
 #include "operators/batch_windows/fold_form.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/flow/batch_window.h"
@@ -47,14 +46,10 @@ struct inverse_run {
 static int move(struct inverse_run *w, enum input input, struct slice key, int64_t time_ms,
                 const struct mill_cell *cell, struct error *e)
 {
-    struct shuffle_entry entry = {
-        .key = key.data,
-        .key_size = (uint32_t)key.size,
-        .key_group = key_group_of(hash_key(key.data, key.size)),
-        .input = (uint16_t)input,
-        .order = (uint64_t)time_ms,
-        .cell = *cell,
-    };
+    struct shuffle_entry entry = shuffle_entry_of(key);
+    entry.input = (uint16_t)input;
+    entry.order = (uint64_t)time_ms;
+    entry.cell = *cell;
     return shuffle_put(&w->moves, &entry, e);
 }
 

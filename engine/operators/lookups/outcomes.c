@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "operators/lookups/answer_cache.h"
 #include "operators/lookups/walk.h"
 #include "pipeline/data/cell.h"
@@ -30,13 +29,9 @@ void outcomes_deinit(struct outcomes *o)
 int outcomes_add_entry(struct mill_shuffle *s, struct slice key, uint64_t origin,
                        const struct mill_cell *cell, struct error *e)
 {
-    struct shuffle_entry entry = {
-        .key = key.data,
-        .key_size = (uint32_t)key.size,
-        .key_group = key_group_of(hash_key(key.data, key.size)),
-        .origin = origin,
-        .cell = *cell,
-    };
+    struct shuffle_entry entry = shuffle_entry_of(key);
+    entry.origin = origin;
+    entry.cell = *cell;
     int rc = shuffle_put(s, &entry, e);
     check(rc == 0 || s->error.code != 0); /* an answer is no larger than a record */
     return rc;
@@ -107,9 +102,7 @@ static int ask_missing(struct search *s, struct error *e)
 /* Keys come in the order of a shuffle. @return 1: s->earlier is at the key; 0; or an error */
 static int find_earlier(struct search *s, struct slice key, struct error *e)
 {
-    struct shuffle_entry wanted = {.key = key.data,
-                                   .key_size = (uint32_t)key.size,
-                                   .key_group = key_group_of(hash_key(key.data, key.size))};
+    struct shuffle_entry wanted = shuffle_entry_of(key);
     while (s->earlier.entry != NULL) {
         int order = shuffle_compare(s->earlier.entry, &wanted);
         int rc = order < 0 ? walk_next(&s->earlier, e) : order == 0;

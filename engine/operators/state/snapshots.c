@@ -15,7 +15,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/stage/shard.h"
@@ -44,14 +43,10 @@ uint32_t snapshots_of(const struct graph *g, uint32_t stage)
 static int add_change(struct mill_shuffle *s, const struct snapshot_change *change, bool is_new,
                       struct error *e)
 {
-    struct shuffle_entry entry = {
-        .key = change->key.data,
-        .key_size = (uint32_t)change->key.size,
-        .key_group = key_group_of(hash_key(change->key.data, change->key.size)),
-        .order = is_new,
-        .origin = change->number,
-        .cell = change->state,
-    };
+    struct shuffle_entry entry = shuffle_entry_of(change->key);
+    entry.order = is_new;
+    entry.origin = change->number;
+    entry.cell = change->state;
     entry.cell.known = change->old_version;
     if (entry.cell.kind == MILL_EMPTY) {
         entry.cell = (struct mill_cell){.kind = MILL_NUMBER}; /* a mark: the key has no state now */

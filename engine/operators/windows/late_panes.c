@@ -1,7 +1,6 @@
 #include "operators/windows/late_panes.h"
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "pipeline/stage/shard.h"
 
 #define MARKS_BYTES_MAX ((size_t)(4 * MIB)) /* in memory; then runs on disk */
@@ -42,13 +41,9 @@ int late_panes_add(struct late_panes *l, struct slice key, int64_t pane_ms, stru
     if (!l->corrections->is_on || !find_kept(l->corrections, pane_ms, &run)) {
         return 0;
     }
-    struct shuffle_entry mark = {
-        .key = key.data,
-        .key_size = (uint32_t)key.size,
-        .key_group = key_group_of(hash_key(key.data, key.size)),
-        .order = (uint64_t)pane_ms,
-        .cell = {.kind = MILL_NUMBER},
-    };
+    struct shuffle_entry mark = shuffle_entry_of(key);
+    mark.order = (uint64_t)pane_ms;
+    mark.cell.kind = MILL_NUMBER;
     return shuffle_put(&l->marks, &mark, e);
 }
 

@@ -92,11 +92,6 @@ static bool emits_if_empty(const struct graph_stage *stage)
     return settings_flag(&stage->settings, "emits_if_empty");
 }
 
-static uint16_t group_of(struct slice key)
-{
-    return key_group_of(hash_key(key.data, key.size));
-}
-
 /* --- what a pane adds to windows --- */
 
 static int add_part(struct window_run *w, int64_t end_ms, const struct shuffle_entry *part,
@@ -121,15 +116,11 @@ static int contribute(struct window_run *w, const struct pane_part *p, struct wi
     if (!w->slides && p->pane_ms + s->pane_ms > ends.until_ms) {
         return 0;
     }
-    struct shuffle_entry part = {
-        .key = p->key.data,
-        .key_size = (uint32_t)p->key.size,
-        .key_group = group_of(p->key),
-        .order = (uint64_t)p->pane_ms << 1 | (p->from == PART_NEW ? 0 : 1),
-        .origin = p->from != PART_NEW || p->was_stored,
-        .input = p->from == PART_SET ? INPUT_SET : INPUT_PANE,
-        .cell = p->cell,
-    };
+    struct shuffle_entry part = shuffle_entry_of(p->key);
+    part.order = (uint64_t)p->pane_ms << 1 | (p->from == PART_NEW ? 0 : 1);
+    part.origin = p->from != PART_NEW || p->was_stored;
+    part.input = p->from == PART_SET ? INPUT_SET : INPUT_PANE;
+    part.cell = p->cell;
     if (w->slides) {
         bool is_in_closed = p->pane_ms < window_open_from(s, w->now_ms);
         return is_in_closed ? window_part_add(w->c, &w->closing, &part, e) : 0;
@@ -490,15 +481,11 @@ static int recall_run(void *context, const struct late_run *run, struct error *e
     for (int64_t pane_ms = run->panes_from_ms; pane_ms < run->panes_to_ms && rc == 0;) {
         rc = recall_panes(w, run, &pane_ms, e);
     }
-    struct shuffle_entry mark = {
-        .key = run->key.data,
-        .key_size = (uint32_t)run->key.size,
-        .key_group = group_of(run->key),
-        .input = INPUT_RUN,
-        .order = (uint64_t)(run->first_ms + w->shape->size_ms),
-        .origin = (uint64_t)(run->last_ms + w->shape->size_ms),
-        .cell = {.kind = MILL_NUMBER},
-    };
+    struct shuffle_entry mark = shuffle_entry_of(run->key);
+    mark.input = INPUT_RUN;
+    mark.order = (uint64_t)(run->first_ms + w->shape->size_ms);
+    mark.origin = (uint64_t)(run->last_ms + w->shape->size_ms);
+    mark.cell.kind = MILL_NUMBER;
     return rc == 0 && w->slides ? window_part_add(w->c, &w->closing, &mark, e) : rc;
 }
 

@@ -9,9 +9,10 @@
 
 #include <stdint.h>
 
-#include "base/buffer.h"
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/ffi.h"
+#include "base/hash.h"
 #include "base/limits.h"
 #include "base/spill.h"
 #include "pipeline/data/numbers.h"
@@ -28,6 +29,14 @@ struct shuffle_entry {
     struct mill_cell cell;          /**< NUMBER (len: values in it), STRING, PACKED or RECORD */
     struct input_position position; /**< of a record; sorts before `origin` */
 };
+
+/** Returns an entry with a key, which it borrows, and that key's group. The rest is zero. */
+static inline struct shuffle_entry shuffle_entry_of(struct slice key)
+{
+    return (struct shuffle_entry){.key = key.data,
+                                  .key_size = (uint32_t)key.size,
+                                  .key_group = key_group_of(hash_key(key.data, key.size))};
+}
 
 /**
  * Prefetches the entries that come some steps later. Key order is not memory order, so each entry

@@ -104,17 +104,12 @@ bool window_is_closed(const struct window_shape *s, int64_t start_ms, int64_t wa
            (watermark_ms == WATERMARK_END || start_ms + s->size_ms <= watermark_ms);
 }
 
-static int64_t first_open(const struct window_shape *s, int64_t watermark_ms)
-{
-    return round_down(watermark_ms - s->size_ms, s->slide_ms) + s->slide_ms;
-}
-
 int64_t window_needed_from(const struct window_shape *s, int64_t watermark_ms)
 {
     if (watermark_ms == WATERMARK_NONE || watermark_ms == WATERMARK_END) {
         return watermark_ms;
     }
-    return first_open(s, watermark_ms);
+    return round_down(watermark_ms - s->size_ms, s->slide_ms) + s->slide_ms;
 }
 
 int64_t window_open_from(const struct window_shape *s, int64_t watermark_ms)
@@ -122,7 +117,7 @@ int64_t window_open_from(const struct window_shape *s, int64_t watermark_ms)
     if (watermark_ms == WATERMARK_NONE || watermark_ms == WATERMARK_END) {
         return watermark_ms;
     }
-    return first_open(s, watermark_ms) - s->slide_ms + s->size_ms;
+    return window_needed_from(s, watermark_ms) - s->slide_ms + s->size_ms;
 }
 
 int64_t window_kept_after(const struct window_shape *s, int64_t earned_ms, int64_t correct_ms)

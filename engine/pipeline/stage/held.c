@@ -152,15 +152,11 @@ static int take_records(struct sorting *s, struct reader *in, uint64_t until_ms,
     while (rc == 0 && (rc = held_next_record(&next, &r, e)) == 1 && r.time_ms < until_ms) {
         rc = 0;
         if (r.time_ms >= s->stored.released_ms) {
-            struct shuffle_entry record = {
-                .key = r.key.data,
-                .key_size = (uint32_t)r.key.size,
-                .key_group = key_group_of(hash_key(r.key.data, r.key.size)),
-                .order = r.time_ms,
-                .origin = r.number,
-                .cell = cell_of_msgpack(r.value),
-                .position = r.position,
-            };
+            struct shuffle_entry record = shuffle_entry_of(r.key);
+            record.order = r.time_ms;
+            record.origin = r.number;
+            record.cell = cell_of_msgpack(r.value);
+            record.position = r.position;
             s->note.held.records--;
             s->note.held.bytes -= reader_left(in) - reader_left(&next);
             rc = add_record(s, record, e);
