@@ -304,8 +304,7 @@ static void repeat_furthest(struct watermark_exchange *x, struct passage p)
     int64_t furthest_ms = WATERMARK_NONE;
     for (uint32_t i = 0; i < x->graph->stage_count; i++) {
         uint32_t row = row_of(x, EVENT_WATERMARKS + stage_of(x, p, i), p.event);
-        int64_t ms = shard_table_most(&x->sent.now, row, p.shards);
-        furthest_ms = ms > furthest_ms ? ms : furthest_ms;
+        furthest_ms = max_i64(furthest_ms, shard_table_most(&x->sent.now, row, p.shards));
     }
     propagate(x, p, furthest_ms);
 }

@@ -2,6 +2,7 @@
 
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "pipeline/script/side_tables.h"
 #include "pipeline/script/source_text.h"
 #include "pipeline/stage/changes/ledger_note.h"
@@ -287,8 +288,7 @@ static int64_t second_pass_until(const struct stages *s, uint32_t stage)
     uint32_t count = pool_hosts(s->pool, hosts);
     int64_t until_ms = WATERMARK_NONE;
     for (uint32_t w = 0; w < count; w++) {
-        int64_t wanted_ms = hosts[w]->stages[stage].second_pass.until_ms;
-        until_ms = wanted_ms > until_ms ? wanted_ms : until_ms;
+        until_ms = max_i64(until_ms, hosts[w]->stages[stage].second_pass.until_ms);
     }
     return until_ms;
 }

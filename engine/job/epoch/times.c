@@ -2,6 +2,7 @@
 #include "job/epoch/times.h"
 
 #include "base/log.h"
+#include "base/min_max.h"
 #include "job/epoch/times_text.h"
 
 #define TEXT_BYTES_MAX ((size_t)16 * KIB)
@@ -83,8 +84,8 @@ static int64_t least_of(const struct times *t, const struct stage_task *task,
     const struct graph_stage *s = &t->job->graph->stages[task->stage];
     int64_t least = s->event_count > 0 ? WATERMARK_END : WATERMARK_NONE;
     for (uint32_t i = 0; i < s->event_count; i++) {
-        int64_t ms = lower(times_watermark_of(t, task, s->events[i], which), s->behind_ms);
-        least = ms < least ? ms : least;
+        least =
+            min_i64(least, lower(times_watermark_of(t, task, s->events[i], which), s->behind_ms));
     }
     return least;
 }
@@ -101,8 +102,7 @@ static int64_t least_earned(const struct times *t, const struct stage_task *task
         if (t->exchange != NULL) {
             ms = t->exchange->ops->watermark(t->exchange, task, s->events[i], which, true);
         }
-        ms = lower(ms, s->behind_ms);
-        least = ms < least ? ms : least;
+        least = min_i64(least, lower(ms, s->behind_ms));
     }
     return least;
 }
@@ -127,8 +127,7 @@ static int64_t expired_until(const struct times *t, uint32_t stage, int64_t earn
     FOR_EACH_SHARD (shard, shards) {
         task.shard = shard;
         task.before_ms = window_scaled(&s->window, least_of(t, &task, STAGE_WATERMARK_BEFORE));
-        int64_t gone_ms = stage_ops_of(s)->gone_until(s, &task);
-        until_ms = gone_ms > until_ms ? gone_ms : until_ms;
+        until_ms = max_i64(until_ms, stage_ops_of(s)->gone_until(s, &task));
     }
     return until_ms;
 }
@@ -147,8 +146,8 @@ static void find_forgotten(struct times *t, uint32_t stage)
     struct stage_task task = {.stage = stage};
     int64_t least = WATERMARK_END;
     for (uint32_t i = 0; i < s->event_count; i++) {
-        int64_t ms = times_watermark_of(t, &task, s->events[i], STAGE_WATERMARK_LATENESS);
-        least = ms < least ? ms : least;
+        least =
+            min_i64(least, times_watermark_of(t, &task, s->events[i], STAGE_WATERMARK_LATENESS));
     }
     if (least == WATERMARK_NONE) {
         t->forgotten_ms[stage] = t->is_reset ? 0 : t->forgotten_ms[stage];
@@ -166,8 +165,7 @@ static int64_t late_before(const struct times *t, uint32_t stage)
     /* The stage's loop adds this much to a record's time before it compares. */
     uint64_t added_ms =
         settings_count_or_zero(&t->job->graph->stages[stage].settings, "takes_late_ms");
-    int64_t floor_ms = t->forgotten_ms[stage] + (int64_t)added_ms;
-    return floor_ms > ms ? floor_ms : ms;
+    return max_i64(ms, t->forgotten_ms[stage] + (int64_t)added_ms);
 }
 
 static void find_lateness(const struct times *t, int64_t *before_ms, int64_t *earned_ms)
@@ -245,8 +243,7 @@ static void fill_event_windows(const struct times *t, const struct stage_task *o
     const struct graph_stage *s = &t->job->graph->stages[of->stage];
     int64_t largest = t->gone_ms;
     for (uint32_t i = 0; i < s->event_count; i++) {
-        int64_t seen = t->marks[s->events[i]].largest_ms;
-        largest = seen > largest ? seen : largest;
+        largest = max_i64(largest, t->marks[s->events[i]].largest_ms);
     }
     int64_t stored_until_ms = largest == WATERMARK_NONE ? largest : largest + t->sizes_ms;
     int64_t next_ms = t->closes_all ? WATERMARK_END : least_of(t, of, STAGE_WATERMARK_NEXT);
@@ -303,8 +300,7 @@ void times_fill_task(const struct times *t, uint32_t stage, struct stage_task *t
         task->last_record_ms = last_record_of(t, s);
         task->largest_ms = least_of(t, of, STAGE_WATERMARK_NEXT);
         for (uint32_t i = 0; i < s->event_count; i++) {
-            int64_t seen_ms = t->marks[s->events[i]].next_largest_ms;
-            task->largest_ms = seen_ms > task->largest_ms ? seen_ms : task->largest_ms;
+            task->largest_ms = max_i64(task->largest_ms, t->marks[s->events[i]].next_largest_ms);
         }
     }
     if (s->is_endless) {

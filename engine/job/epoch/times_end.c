@@ -1,4 +1,5 @@
 /* After the stages: moves the watermarks to the windows that closed, and explains late records. */
+#include "base/min_max.h"
 #include "job/epoch/times.h"
 
 /* The watermark that a stage's event times need to cover what it has closed in the epoch. */
@@ -8,8 +9,7 @@ static int64_t end_of_stage(const struct times *t, const struct pool *pool, uint
     uint32_t host_count = pool_hosts(pool, hosts);
     int64_t end_ms = WATERMARK_NONE;
     for (uint32_t w = 0; w < host_count; w++) {
-        int64_t ms = hosts[w]->stages[stage].window_end;
-        end_ms = ms > end_ms ? ms : end_ms;
+        end_ms = max_i64(end_ms, hosts[w]->stages[stage].window_end);
     }
     return end_ms <= 0 ? WATERMARK_NONE : end_ms + t->job->graph->stages[stage].behind_ms;
 }
@@ -20,9 +20,7 @@ static void step_to_ends(struct times *t, const struct pool *pool)
         const struct graph_stage *s = &t->job->graph->stages[i];
         for (uint32_t k = 0; k < s->event_count && !s->ignores_clock; k++) {
             struct watermark *w = &t->marks[s->events[k]];
-            int64_t end_ms = end_of_stage(t, pool, i);
-            int64_t reach_ms = watermark_reach(w);
-            watermark_step(w, end_ms < reach_ms ? end_ms : reach_ms);
+            watermark_step(w, min_i64(end_of_stage(t, pool, i), watermark_reach(w)));
         }
     }
 }
