@@ -6,7 +6,7 @@
  *     engine.backup{data=, folder=, job=, keep=, verify=}        (runtime/backup/make.h)
  *         -> path, batch, bytes, shared, removed, others; and as check
  *     engine.check{path=, is_backup=}                            (runtime/backup/checkup.h)
- *         -> batch, keys, damaged, is_running, is_backup, has_contents, findings: kind, file, what
+ *         -> batch, keys, damaged, is_running, is_backup, findings: kind, file, what
  *     engine.restore{backup=, data=, owner=, publish_again=}     (runtime/backup/restore.h)
  *         -> aside; and as check
  *     engine.list_backups{folder=, job=}                         (runtime/backup/series.h)
