@@ -76,7 +76,7 @@ static char *name_instance(const struct data_folder *data)
 
 static const char *keep(struct arena *arena, char *text)
 {
-    const char *kept = arena_copy(arena, text, strlen(text) + 1);
+    const char *kept = arena_text(arena, text);
     memory_free(text);
     return kept;
 }
@@ -107,7 +107,6 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
         return rc;
     }
     struct cluster *c = *result = memory_zero(1, sizeof *c);
-    arena_init(&c->arena);
     cluster_name_share(&c->share, settings, &c->arena);
     c->share.instance = keep(&c->arena, name_instance(data));
     c->share.is_stopped = &c->is_stopped;

@@ -9,7 +9,6 @@
 void cluster_status_init(struct cluster_status *c, const struct job *job)
 {
     *c = (struct cluster_status){job->options.share, .source_count = job->graph->source_count};
-    arena_init(&c->arena);
     for (uint32_t i = 0; i < c->source_count; i++) {
         c->sources[i] = settings_copy(&job->graph->sources[i].settings, &c->arena);
     }
@@ -26,14 +25,9 @@ void cluster_status_deinit(struct cluster_status *c)
 
 /* --- partitions and their ends --- */
 
-static const char *keep(struct cluster_status *c, const char *text)
-{
-    return arena_copy(&c->arena, text, strlen(text) + 1);
-}
-
 static void add(struct cluster_status *c, struct cluster_status_partition p)
 {
-    p.topic = keep(c, p.topic);
+    p.topic = arena_text(&c->arena, p.topic);
     c->partitions = memory_room(c->partitions, c->count, &c->capacity, sizeof p);
     c->partitions[c->count++] = p;
 }
@@ -99,8 +93,7 @@ static int read_offsets(struct cluster_status *c, const struct admin *a, struct 
     int rc = topics_read_offsets(a, list, e);
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         const rd_kafka_topic_partition_t *p = &list->elems[shard];
-        OWNED char *name = memory_copy(p->metadata_size > 0 ? p->metadata : "", p->metadata_size);
-        c->claims[shard] = keep(c, name);
+        c->claims[shard] = arena_string(&c->arena, p->metadata, p->metadata_size);
     }
     for (uint32_t i = 0; i < c->count; i++) {
         c->partitions[i].offset = list->elems[SHARD_COUNT + i].offset;

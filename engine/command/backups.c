@@ -125,10 +125,9 @@ static int open_bucket(lua_State *L)
 {
     static const luaL_Reg methods[] = {{"__gc", close_bucket}, {NULL, NULL}};
     struct error e = {0};
-    struct arena arena;
+    struct arena arena = {0};
     const char *url = need_text(L, "url");
     lua_settop(L, 1);
-    arena_init(&arena);
     const struct settings settings = plan_read_settings(L, &arena);
     struct bucket *b = outcome_push_object(L, sizeof *b, BUCKET_TYPE, methods);
     int rc = bucket_open(b, url, &settings, comparing_stop_flag(), &e);

@@ -90,7 +90,6 @@ int waiting_letters_from_lua(lua_State *L)
     struct texts names = {0};
     struct error e = {0};
     uint32_t others = 0;
-    arena_init(&s.arena);
     int rc = data_folder_check(data, &e);
     rc = rc == 0 ? letter_files_list(&d, &names, &others, &e) : rc;
     for (uint32_t i = 0; i < names.count && rc == 0; i++) {

@@ -93,8 +93,6 @@ struct difference *difference_create(const struct difference_options *options)
     struct difference *d = memory_zero(1, sizeof *d);
     d->options = *options;
     d->batch = store_batch_create();
-    arena_init(&d->arena);
-    arena_init(&d->formers);
     buffer_init(&d->stored, UNBOUNDED);
     buffer_init(&d->value, UNBOUNDED);
     for (uint32_t i = 0; i < KEPT_SIDES; i++) {

@@ -68,7 +68,6 @@ int fork_start(struct fork **result, const struct span *span, const struct fork_
     f->folder = text_path(span->folder, options->name);
     f->orders = -1;
     f->frames = (struct wire_reader){.fd = -1, .in = {.max = WIRE_BYTES_MAX}};
-    arena_init(&f->arena);
     OWNED_BUFFER memory = {.max = WIRE_BYTES_MAX};
     OWNED_BUFFER text = {.max = WIRE_BYTES_MAX};
     int rc = tree_remove(f->folder, e);

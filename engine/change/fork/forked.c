@@ -88,9 +88,9 @@ static int open_fork(struct forked *f, struct slice bytes, struct error *e)
     OWNED char *received = text_path(start->data, "received");
     OWNED char *scratch = text_format("%s-input", start->own);
     f->sources = (struct source_recorded){
-        .kept = arena_copy(&f->arena, kept, strlen(kept) + 1),
-        .received = arena_copy(&f->arena, received, strlen(received) + 1),
-        .scratch = arena_copy(&f->arena, scratch, strlen(scratch) + 1),
+        .kept = arena_text(&f->arena, kept),
+        .received = arena_text(&f->arena, received),
+        .scratch = arena_text(&f->arena, scratch),
     };
     f->gives_way = !start->is_job_running;
     journal_reader_open(&f->journal, start->links, start->checkpoint + 1);
@@ -172,7 +172,6 @@ int forked_main(const struct embedded_module *modules)
         .callbacks = forked_callbacks(&f),
     };
     (void)signal(SIGINT, SIG_IGN); /* Ctrl-C is for the parent, which may still want the state */
-    arena_init(&f.arena);
     sem_init(&f.wake, 0, 0);
     log_to(on_log, &f, LOG_WARN);
     log_take_prints(true);

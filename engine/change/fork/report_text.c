@@ -73,14 +73,12 @@ static void add_row(struct report *r, const struct difference_row *row)
 {
     struct slice json = report_row_json(r, row);
     const char *format = r->view == NULL ? "json" : r->view->output.format;
-    struct arena arena;
-    arena_init(&arena);
+    OWNED_ARENA arena = {0};
     if (strcmp(format, "text") == 0 || strcmp(format, "print") == 0) {
         struct mill_cell text = json_cell(json, &arena);
         json = text.kind == MILL_STRING ? (struct slice){text.ptr, text.len} : json;
     }
     add_outside(r, json, true);
-    arena_deinit(&arena);
 }
 
 static int write_row(struct report *r, const struct difference_entry *entry, bool is_after,

@@ -169,8 +169,7 @@ void forwarder_assign(struct forwarder *c, const struct delivery_spec *spec, con
     o->spec = *spec;
     o->spec.ring = ring;
     o->spec.context = c;
-    o->predecessor =
-        memory_copy(to->predecessor.size > 0 ? to->predecessor.data : "", to->predecessor.size);
+    o->predecessor = memory_copy(to->predecessor.data, to->predecessor.size);
     to->predecessor.data = o->predecessor;
     to->route = route_copy(to->share, to->route);
     to->is_stopped = &c->is_interrupted;

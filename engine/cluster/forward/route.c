@@ -11,17 +11,6 @@
 
 #define NAME_BYTES_MAX 40
 
-static const char *keep_slice(struct arena *arena, struct slice text)
-{
-    OWNED char *ended = memory_copy(text.size > 0 ? text.data : "", text.size);
-    return arena_copy(arena, ended, text.size + 1);
-}
-
-static const char *keep(struct route *r, const char *text)
-{
-    return arena_copy(&r->arena, text, strlen(text) + 1);
-}
-
 /* "./out//a/" and "out/a" have one mark, so they need one topic. @owns the caller */
 static char *plain_path(const char *path)
 {
@@ -45,7 +34,7 @@ static void name_topic(struct route *r, const struct share *share)
     }
     OWNED char *topic =
         text_format("%s-output-%.*s-%08" PRIx32, share->prefix, NAME_BYTES_MAX, name, hash);
-    r->topic = keep(r, topic);
+    r->topic = arena_text(&r->arena, topic);
     r->home = hash % SHARD_COUNT;
 }
 
@@ -54,15 +43,14 @@ struct route *route_create(const struct share *share, const char *job_name,
 {
     const struct output_ops *ops = output_forwarded_ops(output);
     struct route *r = memory_zero(1, sizeof *r);
-    arena_init(&r->arena);
-    r->output = (struct graph_output){.kind = keep(r, output->kind),
-                                      .label = keep(r, output->label),
-                                      .format = keep(r, output->format),
-                                      .target = keep(r, output->target),
+    r->output = (struct graph_output){.kind = arena_text(&r->arena, output->kind),
+                                      .label = arena_text(&r->arena, output->label),
+                                      .format = arena_text(&r->arena, output->format),
+                                      .target = arena_text(&r->arena, output->target),
                                       .detail = "",
                                       .is_keyed = output->is_keyed,
                                       .settings = settings_copy(&output->settings, &r->arena)};
-    r->job_name = keep(r, job_name);
+    r->job_name = arena_text(&r->arena, job_name);
     r->is_files = ops->framing == ROWS_LINES;
     name_topic(r, share);
     bool has_one_writer = r->is_files || kind_can(output->kind, CAPABILITY_ONE_WRITER);
@@ -113,22 +101,21 @@ static bool is_forwarded(const struct graph_output *g)
 /* @return NULL: the route is damaged */
 static struct route *decode(const struct share *share, struct reader *in)
 {
-    struct arena arena;
+    OWNED_ARENA arena = {0};
     struct graph_output g = {0};
     const char *job_name = NULL;
     const char **texts[] = {&job_name, &g.kind, &g.label, &g.format, &g.target};
-    arena_init(&arena);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        *texts[i] = keep_slice(&arena, reader_string(in));
+        struct slice text = reader_string(in);
+        *texts[i] = arena_string(&arena, text.data, text.size);
     }
     g.is_keyed = reader_u8(in) != 0;
     struct slice settings = reader_string(in);
-    struct route *r = NULL;
-    if (!in->failed && settings_decode(settings, &arena, &g.settings) && is_forwarded(&g)) {
-        r = route_create(share, job_name, &g);
-        r->has_topic = true;
+    if (in->failed || !settings_decode(settings, &arena, &g.settings) || !is_forwarded(&g)) {
+        return NULL;
     }
-    arena_deinit(&arena);
+    struct route *r = route_create(share, job_name, &g);
+    r->has_topic = true;
     return r;
 }
 

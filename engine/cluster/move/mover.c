@@ -27,7 +27,6 @@ int mover_open(struct mover *m, const struct job_options *options, struct progre
                atomic_bool *is_stopped, struct error *e)
 {
     *m = (struct mover){.progress = progress, .options = *options};
-    arena_init(&m->arena);
     cluster_name_share(&m->share, &options->graph->cluster, &m->arena);
     m->share.instance = "move";
     m->share.is_stopped = is_stopped;

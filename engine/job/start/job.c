@@ -14,7 +14,6 @@ void job_init(struct job *job, struct data_folder *data, const struct job_option
 {
     *job = (struct job){.options = *options, .graph = options->graph, .data = data};
     check(job_reads_recorded(job) == (options->recorded != NULL));
-    arena_init(&job->own_memory);
 }
 
 struct job_script job_script_of(const struct job *job)

@@ -319,8 +319,7 @@ void survey_ask(struct survey *s, const struct survey_question *question)
     check(s->topic != NULL);
     struct pending *p = memory_alloc(sizeof *p);
     *p = (struct pending){s->pending, *question, ++s->last_id, .begun_us = clock_elapsed_us()};
-    arena_init(&p->arena);
-    p->question.command = arena_copy(&p->arena, question->command, strlen(question->command) + 1);
+    p->question.command = arena_text(&p->arena, question->command);
     s->pending = p;
     if (!uv_is_active((uv_handle_t *)&s->timer)) {
         uv_timer_start(&s->timer, on_step, STEP_MS, STEP_MS);

@@ -95,7 +95,6 @@ struct chart *chart_create(const struct settings *s)
         .cut_ms = INT64_MIN,
     };
     c->json.max = c->key.max = c->field.max = c->scratch.max = ROW_BYTES_MAX;
-    arena_init(&c->texts);
     return c;
 }
 

@@ -68,7 +68,6 @@ static struct charts_slot *make_slot(struct charts *b, const struct settings *al
         place = b->places[i].version < place->version ? &b->places[i] : place;
     }
     clear(place);
-    arena_init(&place->arena);
     place->settings = settings_copy(&settings, &place->arena);
     place->chart = chart_create(&place->settings);
     return place;
@@ -169,14 +168,12 @@ static const char *label_of_stored(void)
 
 void charts_restore(struct charts *b, struct reader *from)
 {
-    struct arena arena;
+    OWNED_ARENA arena = {0};
     struct settings settings;
-    arena_init(&arena);
     while (reader_left(from) > 0 && settings_decode(reader_string(from), &arena, &settings) &&
            !from->failed) {
         struct charts_slot *place = make_slot(b, &settings);
         chart_restore(place->chart, from);
         post(b, place, label_of_stored());
     }
-    arena_deinit(&arena);
 }

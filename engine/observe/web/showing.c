@@ -303,14 +303,12 @@ static int show_log(struct showing *s, struct store *store, struct error *e)
     int rc = 0;
     for (uint64_t i = 0; i < s->stored_count && rc == 0; i++) {
         struct reader from;
-        struct arena arena;
-        arena_init(&arena);
+        OWNED_ARENA arena = {0};
         rc = find_value(store, log_key(i), &value, &from, e);
         while (rc == 0 && reader_left(&from) > 0 && !from.failed) {
             show_entry(s, &from, &arena);
         }
         s->log_bytes += value.size;
-        arena_deinit(&arena);
     }
     return rc;
 }

@@ -65,7 +65,6 @@ static int launch_new(lua_State *L)
     struct launch *l = lua_newuserdata(L, sizeof *l);
     lua_insert(L, 1); /* launch, spec, description */
     *l = (struct launch){.modules = modules};
-    arena_init(&l->arena);
     buffer_init(&l->key, LIMIT_KEY_BYTES_MAX);
     buffer_init(&l->value, (size_t)1 << 31);
     luaL_getmetatable(L, LAUNCH);

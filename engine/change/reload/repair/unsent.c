@@ -74,8 +74,7 @@ static bool acts(const struct graph_output *g)
 static int find_sent(const struct listing *l, const struct manifest *m, uint64_t *sent,
                      struct error *e)
 {
-    struct arena arena;
-    arena_init(&arena);
+    OWNED_ARENA arena = {0};
     const struct output_ops *kind = remotes_find_kind(m);
     const struct graph_output *g = kind == NULL ? NULL : remotes_describe(&arena, m);
     int rc = 0;
@@ -89,7 +88,6 @@ static int find_sent(const struct listing *l, const struct manifest *m, uint64_t
         *sent = l->own > m->epoch ? l->own - 1 : m->epoch;
         *sent = *sent < l->published ? *sent : l->published;
     }
-    arena_deinit(&arena);
     return rc;
 }
 

@@ -94,7 +94,6 @@ static struct retry_own *own_of(struct retry *r, const struct job *job)
         r->own->slot_count = SLOTS_MIN;
         r->own->slots = memory_zero(SLOTS_MIN, sizeof *r->own->slots);
         letter_routes_init(&r->own->routes, job->graph);
-        arena_init(&r->own->arena);
     }
     return r->own;
 }

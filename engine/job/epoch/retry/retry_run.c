@@ -62,7 +62,6 @@ struct retry_run *retry_run_create(const struct retry_client *client)
 {
     struct retry_run *x = memory_zero(1, sizeof *x);
     x->client = *client;
-    arena_init(&x->arena);
     return x;
 }
 
