@@ -44,8 +44,9 @@ static int make_temporary_folder(lua_State *L)
 static int remove_temporary_folder(lua_State *L)
 {
     const char *path = luaL_checkstring(L, 1);
-    if (tree_remove(path, NULL) != 0) {
-        log_warn("cannot remove the temporary folder %s: %s", path, strerror(errno));
+    struct error e = {0};
+    if (tree_remove(path, &e) != 0) {
+        log_warn("cannot remove the temporary folder %s: %s", path, e.message);
     }
     return 0;
 }
