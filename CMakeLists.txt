@@ -109,8 +109,10 @@ list(FILTER ENGINE_SOURCES EXCLUDE REGEX "/(engine/main\\.c|${COMMIT_PATTERN})$"
 add_grouped_sources(engine ${ENGINE_SOURCES})
 
 # The exported functions as a library, for tests of the Lua half outside of the program.
-add_library(tidemill_abi SHARED EXCLUDE_FROM_ALL $<TARGET_OBJECTS:engine>)
-target_link_libraries(tidemill_abi PRIVATE tidemill_flags)
+if(TIDEMILL_TESTS)
+   add_library(tidemill_abi SHARED EXCLUDE_FROM_ALL $<TARGET_OBJECTS:engine>)
+   target_link_libraries(tidemill_abi PRIVATE tidemill_flags)
+endif()
 
 # --- the Lua half, inside the program ----------------------------------------------------------
 file(GLOB_RECURSE LUA_MODULES CONFIGURE_DEPENDS lua/tidemill/*.lua)
