@@ -1,7 +1,7 @@
 --- Watches, in a worker, the variables of which the analysis cannot tell whether a function changes
 --- them (captured.lua). One that has changed gets its warning while the job runs.
 ---
---- Nothing is copied. Each table is hashed in pieces, and each batch hashes a few pieces again.
+--- Each table is hashed in pieces, and each batch hashes a few pieces again.
 local C = require("tidemill.abi").C
 local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
@@ -22,7 +22,9 @@ jit.off(true, true) -- its traces would compete with those of the job's loops
 local BYTES_PER_BATCH = 32768 -- that are hashed, on average; also the size of a piece
 local PIECE_COST = 128 -- bytes, which take as long as beginning a piece
 local PLACES_MAX = 10000 -- only the nearest are watched
+local MEMBERS_MAX = 500000 -- of one exploration, which is under the deadline of a start or a call
 local ROW_MAX = 1000 -- members of a row, with those of the tables in it
+local SHARED_MIN = 32 -- members of a table that gets its own place if two rows have it
 local TEXT_MAX = 256 -- bytes; a longer string counts by its address
 
 -- The first members of the nearest tables get their own places, even if they are rows. So a table
@@ -53,6 +55,8 @@ local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 ---@field places tidemill.Watched[]
 ---@field pieces tidemill.Piece[]
 ---@field explored integer the number of places whose members are known
+---@field left integer members that the exploration may still visit
+---@field met table<table, true> the rows of at least SHARED_MIN members that it has visited
 ---@field round integer grows with each module that is loaded while the job runs
 ---@field seen table<any, integer> the values that count by their address, and from which round on
 ---@field variables table<string, true> the ids of those that have a place
@@ -236,23 +240,32 @@ function Watch:note_reported(known)
    for t in pairs(known:effects().written) do self.reported[t] = true end
 end
 
+---@param value any
+---@return boolean
+function Watch:may_be_row(value)
+   return type(value) == "table" and not (self.seen[value] or self.reported[value]
+      or self.met[value] or is_weak(value) or fingerprint.is_ours(value))
+end
+
 --- Count down the members of a row, and add the values in it that cannot be a part of it. A table
---- that is too large gets a place at once, so that it does not fill the next row that shares it.
+--- that is too large or shared gets a place at once, so that it does not fill the next row.
 ---@param value any
 ---@param room integer
 ---@param place tidemill.Watched that holds it
 ---@return integer room what is left of it; negative if the value is too large for a row
 function Watch:add_row(value, room, place)
    if room < 0 or is_scalar(value) then return room end
-   if type(value) ~= "table" or self.seen[value] or self.reported[value] or is_weak(value)
-      or fingerprint.is_ours(value) then
+   if not self:may_be_row(value) then
       self:add_value(value, place.label, place.text)
       return room
    end
+   local before = room
    for key, member in next, value do
       room = self:add_row(member, self:add_row(key, room - 1, place), place)
+      self.left = self.left - 1
       if room < 0 then break end
    end
+   if before - room >= SHARED_MIN then self.met[value] = true end
    local metatable = debug.getmetatable(value)
    if metatable then room = self:add_row(metatable, room - 1, place) end
    if room < 0 then self:add_value(value, place.label, place.text) end
@@ -271,8 +284,9 @@ function Watch:add_members(place)
       return not self.cut[place.label]
    end
    for key, value in next, held do
-      if not (add(key) and add(value)) then return false end
-      count = count + 1
+      if self.left <= 0 then self.cut[place.label] = true end
+      if self.left <= 0 or not (add(key) and add(value)) then return false end
+      count, self.left = count + 1, self.left - 1
    end
    return add(debug.getmetatable(held))
 end
@@ -325,6 +339,7 @@ end
 --- Add all that the new places lead to, and then hash them.
 function Watch:explore()
    local found = {}
+   self.left, self.met = MEMBERS_MAX, {}
    while self.explored < #self.places do
       self.explored = self.explored + 1
       local place = self.places[self.explored]

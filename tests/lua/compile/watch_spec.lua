@@ -72,6 +72,18 @@ it("a limit is told of once, and rows do not count against it", function()
       "local c = {} return function(_, k) c[k] = c[k] or T[k].a end"))
 end)
 
+it("a table that only later rows share is hashed once", function()
+   local rows = "{} local S = {} for i = 1, 500 do S[i] = i end "
+      .. "for i = 1, 20000 do T[i] = { a = i, shared = i > 200 and S } end"
+   assert.same({}, warnings(rows, { { { t = {} }, 20000, 0, is_last = true } }))
+   assert.equal(1, #warnings(rows, { { nil, 20000, 0, is_last = true } }))
+end)
+
+it("a table that would take too long to hash gets a warning instead", function()
+   local said = warnings("{} for i = 1, 300000 do T[i] = { i, i } end", { { { t = {} }, 1, 0 } })
+   assert.matches("^map [^\n]* too large to watch[^\n]*$", table.concat(said, "\n"))
+end)
+
 it("rows that share a class or a large table do not count against the limit either", function()
    for _, row in ipairs { "setmetatable({ a = i }, S)", "{ a = i, shared = S }" } do
       local rows = "{} local S = {} S.__index = S for i = 1, 20000 do T[i] = " .. row .. " end"
