@@ -17,6 +17,7 @@ local M = {}
 ---@field helpers tidemill.Frame[] of the script's functions that it calls
 ---@field varies boolean? it draws a random number, or asks for the present time
 ---@field has_entries boolean? it writes into a table that is not empty at the start
+---@field is_partial boolean? it writes into one entry of a table whose other entries are used too
 ---@field is_lookup boolean? it loads an entry of a cache, which is filled if it is missing
 ---@field fills boolean? it writes into a cache, or sets something up
 ---@field is_doubted boolean? it fills what may not be a cache

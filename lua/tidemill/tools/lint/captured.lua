@@ -105,13 +105,50 @@ local function meets(list, ins, write, in_helper)
    return ins == write or (in_helper ~= nil or sees(ins, write)) and not is_filled
 end
 
---- Whether an instruction replaces what a write has left. Another computed key does not.
+--- Note which entries of tables an instruction uses.
+---@param only table<string, string|false> by a table's slot: the address of its one entry in use
+---@param list table[]
+---@param ins table
+local function note_entries(only, list, ins)
+   local slot = ins.op == "TGETV" and ins.slot and ins.slot:match("^(.*/)%*/$")
+   if slot then
+      local address = tostring(list) .. caches.address_of(list, ins)
+      only[slot] = (only[slot] == nil or only[slot] == address) and address
+   end
+   for _, load in ipairs(bytecode.is_test(ins) and {} or ins.takes) do only[load.slot] = false end
+end
+
+--- Mark the writes into one entry of a table, if the call also uses other entries or the whole.
+---@param lists tidemill.Accesses
+---@param frames tidemill.Frame[] of one call
+local function mark_partial(lists, frames)
+   local only, writes = {}, {}
+   for _, frame in ipairs(frames) do
+      for _, ins in ipairs(lists[frame]) do
+         note_entries(only, lists[frame], ins)
+         writes[#writes + 1] = ins.write and ins or nil
+      end
+   end
+   for _, write in ipairs(writes) do
+      local above = write.slot:match("^(.*/)%*/") or ""
+      for past in above:gmatch("/()") do
+         write.is_partial = write.is_partial or only[above:sub(1, past - 1)] == false
+      end
+   end
+end
+
+--- Whether an instruction replaces what a write has left. Another computed key does not, and nor
+--- does `t = t or {}`.
+---@param list table[]
 ---@param ins table
 ---@param write table
 ---@return boolean
-local function replaces(ins, write)
-   return ins.write ~= nil and begins(write.slot, ins.slot) and not ins.slot:find("%*/$")
-      and not ins.effect.rearranges
+local function replaces(list, ins, write)
+   if not (ins.write and begins(write.slot, ins.slot)) then return false end
+   for _, value in ipairs(ins.slot ~= write.slot and values_of(list, ins) or {}) do
+      if value.slot then return false end
+   end
+   return not (ins.slot:find("%*/$") or ins.is_partial or ins.effect.rearranges)
 end
 
 --- Whether a function, from an instruction on, may meet what a write has left in an earlier call.
@@ -125,7 +162,7 @@ end
 local function find_old_read(lists, list, write, first, known)
    local found, may_keep = nil, false
    local function goes_on(ins)
-      if replaces(ins, write) then return false end
+      if replaces(list, ins, write) then return false end
       local reads, has_replaced = nil, ins.helpers[1] ~= nil
       for _, helper in ipairs(ins.helpers) do
          local own = lists[helper]
@@ -528,8 +565,9 @@ local function is_harmless(lists, frame, write)
       or is_scratch(lists, write) and not reads_leftovers(lists, lists[frame], write)
 end
 
---- Add the writes of a call that keep state: the first one for each variable.
----@param found tidemill.Access[]
+--- Add the writes of a call that keep state: the first one for each variable. A line counts once,
+--- even if a thousand closures have it.
+---@param found table<integer|string, tidemill.Access> a list, and the same by place
 ---@param lists tidemill.Accesses
 ---@param frame tidemill.Frame
 local function add_states(found, lists, frame)
@@ -538,8 +576,11 @@ local function add_states(found, lists, frame)
       for _, first in ipairs(misses_of(test)) do mark_fills(lists, frame, test, first) end
    end
    for _, ins in ipairs(list) do
-      if ins.write and not seen[ins.write.name] and not is_harmless(lists, frame, ins) then
-         found[#found + 1], seen[ins.write.name] = ins, true
+      local name = ins.write and ins.write.name
+      local place = name and ("%s:%s:%s"):format(ins.write.path, ins.write.line, name)
+      if name and not seen[name] and (found[place] or not is_harmless(lists, frame, ins)) then
+         if not found[place] then found[#found + 1], found[place] = ins, ins end
+         seen[name] = true
       end
    end
 end
@@ -548,20 +589,24 @@ end
 ---@return tidemill.Access[] writes that keep state
 ---@return tidemill.Accesses
 function M.find(functions)
-   local frames, lists, found, has_write = {}, {}, {}, false
-   for _, f in ipairs(functions) do
+   local calls, lists, found, has_write = {}, {}, {}, false
+   for i, f in ipairs(functions) do
       local effects = summary.of(f):effects()
-      has_write = has_write or effects.outer[1] ~= nil
-      for _, frame in ipairs(effects.frames) do frames[#frames + 1] = frame end
+      calls[i], has_write = effects.frames, has_write or effects.outer[1] ~= nil
    end
    if not has_write then return found, lists end
-   for _, frame in ipairs(frames) do
-      lists[frame] = accesses.of(frame)
-      for _, ins in ipairs(lists[frame]) do
-         if ins.write then mark_clearing(lists[frame], ins) end
+   for _, frames in ipairs(calls) do
+      for _, frame in ipairs(frames) do
+         lists[frame] = accesses.of(frame)
+         for _, ins in ipairs(lists[frame]) do
+            if ins.write then mark_clearing(lists[frame], ins) end
+         end
       end
+      mark_partial(lists, frames)
    end
-   for _, frame in ipairs(frames) do add_states(found, lists, frame) end
+   for _, frames in ipairs(calls) do
+      for _, frame in ipairs(frames) do add_states(found, lists, frame) end
+   end
    return found, lists
 end
 
