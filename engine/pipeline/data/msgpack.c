@@ -220,10 +220,9 @@ struct head {
     uint64_t count; /* of elements, or of members */
     unsigned each;  /* values of each: 1 in an array, 2 in a map */
     bool is_extension;
+    uint8_t type;    /* of an extension; else 0 */
     bool is_spelled; /* also a decimal or a sum */
-    bool is_decimal;
-    bool is_sum;
-    bool is_bad; /* also extensions that we do not write */
+    bool is_bad;     /* also extensions that we do not write */
 };
 
 /*
@@ -249,16 +248,16 @@ static inline struct head read_wide_header(struct reader *r, uint8_t byte)
     struct head h = {.skip = size, .is_bad = byte == 0xc1}; /* which is never used */
     h.is_extension = (byte >= 0xc7 && byte <= 0xc9) || (byte >= 0xd4 && byte <= 0xd8);
     if (h.is_extension) {
-        uint8_t type = reader_u8(r);
-        h.is_decimal = type == MSGPACK_DECIMAL;
-        h.is_sum = type == MSGPACK_SUM;
-        h.is_spelled = type == MSGPACK_SPELLED || h.is_decimal || h.is_sum;
-        h.is_bad = type != MSGPACK_RECORD && !h.is_spelled;
+        h.type = reader_u8(r);
+        h.is_spelled =
+            h.type == MSGPACK_SPELLED || h.type == MSGPACK_DECIMAL || h.type == MSGPACK_SUM;
+        h.is_bad = h.type != MSGPACK_RECORD && !h.is_spelled;
     }
     return h;
 }
 
-static inline struct head read_head(struct reader *r)
+/* Always inlined, so that each caller computes only the fields that it reads. */
+__attribute__((always_inline)) static inline struct head read_head(struct reader *r)
 {
     uint8_t byte = reader_u8(r);
     if (byte >= 0xc0 && byte < 0xe0) {
@@ -354,14 +353,14 @@ bool msgpack_is_decimal(struct slice value)
 {
     struct reader r;
     reader_init(&r, value.data, value.size);
-    return read_head(&r).is_decimal;
+    return read_head(&r).type == MSGPACK_DECIMAL;
 }
 
 bool msgpack_is_sum(struct slice value)
 {
     struct reader r;
     reader_init(&r, value.data, value.size);
-    return read_head(&r).is_sum;
+    return read_head(&r).type == MSGPACK_SUM;
 }
 
 static int scan(const void *bytes, size_t size, bool takes_extensions, size_t *value_size)
