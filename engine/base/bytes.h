@@ -177,6 +177,13 @@ static inline void reader_init(struct reader *r, const void *bytes, size_t size)
     r->failed = false;
 }
 
+static inline struct reader reader_of(struct slice bytes)
+{
+    struct reader r;
+    reader_init(&r, bytes.data, bytes.size);
+    return r;
+}
+
 static inline size_t reader_left(const struct reader *r)
 {
     return (size_t)(r->end - r->at);

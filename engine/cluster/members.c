@@ -4,8 +4,7 @@
 
 uint32_t members_read_shards(struct slice assignment)
 {
-    struct reader in;
-    reader_init(&in, assignment.data, assignment.size);
+    struct reader in = reader_of(assignment);
     uint32_t shards = 0;
     (void)reader_u16(&in); /* the version */
     for (uint32_t topics = reader_u32(&in); topics > 0 && !in.failed; topics--) {

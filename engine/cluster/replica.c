@@ -37,8 +37,7 @@ int replica_load(struct replica *r, struct store *s, struct error *e)
     if (rc != 1) {
         return rc;
     }
-    struct reader in;
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(buffer_slice(&value));
     r->lineage = reader_u32(&in);
     r->last = (int64_t)reader_u64(&in);
     r->last_hash = reader_u64(&in);

@@ -64,8 +64,7 @@ int roster_put_refilled(const struct changelog *log, struct store *s, uint32_t s
     OWNED_BUFFER tips = {.max = SIZE_MAX};
     int rc = shard_note_find(s, shard, ROSTER_NOTE, &before, e);
     rc = rc >= 0 ? shard_note_find(s, shard, TIPS_NOTE, &tips, e) : rc;
-    struct reader in;
-    reader_init(&in, before.data, before.size);
+    struct reader in = reader_of(buffer_slice(&before));
     while (reader_left(&in) > 0 && !in.failed) {
         struct slice topic = reader_string(&in);
         uint32_t lineage = reader_u32(&in);
@@ -134,8 +133,7 @@ int roster_read(const struct changelogs *all, struct store *s, uint32_t shard, s
         OWNED_BUFFER value = {.max = UINT32_MAX};
         rc = shard_note_find(s, shard, notes[i].name, &value, e);
         if (rc == 1) {
-            struct reader in;
-            reader_init(&in, value.data, value.size);
+            struct reader in = reader_of(buffer_slice(&value));
             notes[i].read(all, &in, r);
             rc = in.failed ? error_set(e, MILL_ECORRUPT, "a shard's list of changelogs is damaged")
                            : 0;
@@ -235,9 +233,8 @@ static void accept_loss(struct roster *r, struct changelogs *all, uint32_t log, 
 static void warn_of_dropped(const struct changelogs *all, struct store *s, uint32_t shard)
 {
     OWNED_BUFFER roster = {.max = UINT32_MAX};
-    struct reader in;
     (void)shard_note_find(s, shard, ROSTER_NOTE, &roster, NULL);
-    reader_init(&in, roster.data, roster.size);
+    struct reader in = reader_of(buffer_slice(&roster));
     while (reader_left(&in) > 0 && !in.failed) {
         struct slice topic = reader_string(&in);
         (void)reader_u32(&in);

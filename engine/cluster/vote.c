@@ -221,8 +221,7 @@ static void judge_current(struct vote *v, const struct vote_message *m)
 bool vote_apply(struct vote *v, struct slice message)
 {
     struct vote_message m;
-    struct reader in;
-    reader_init(&in, message.data, message.size);
+    struct reader in = reader_of(message);
     if (!decode(&in, &m)) {
         return false;
     }

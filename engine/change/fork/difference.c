@@ -192,9 +192,8 @@ static void item_encode(const struct item *item, struct buffer *b)
 /* @return 1, MILL_ECORRUPT */
 static int item_decode(struct slice bytes, struct item *item, struct error *e)
 {
-    struct reader r;
     *item = (struct item){0};
-    reader_init(&r, bytes.data, bytes.size);
+    struct reader r = reader_of(bytes);
     item->is_key = reader_u8(&r) != 0;
     item->has_differed = reader_u8(&r) != 0;
     item->marks = reader_u32(&r);

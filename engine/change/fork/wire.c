@@ -115,8 +115,7 @@ void wire_start_encode(const struct wire_start *s, struct buffer *into)
 
 void wire_start_decode(struct slice bytes, struct arena *arena, struct wire_start *s)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     take_struct(&in, s, sizeof *s);
     s->data = take_text(&in, arena);
     s->links = take_text(&in, arena);
@@ -181,8 +180,7 @@ void wire_script_encode(const struct fork_script *s, struct buffer *into)
 int wire_script_decode(struct slice bytes, struct arena *arena, struct fork_script *s,
                        struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     take_struct(&in, s, sizeof *s);
     s->text = (struct source_text){.path = NULL};
     s->identities = (struct identity_set){.count = 0};

@@ -168,8 +168,7 @@ int kafka_exchange_load_note(struct watermark_exchange *w, const struct job *job
     if (rc != 1) {
         return rc;
     }
-    struct reader r;
-    reader_init(&r, note.data, note.size);
+    struct reader r = reader_of(buffer_slice(&note));
     *offset = (int64_t)reader_u64(&r);
     if (r.failed || *offset < 0 ||
         !watermark_exchange_load(w, shard, reader_bytes(&r, reader_left(&r)))) {
@@ -243,8 +242,7 @@ struct parsed_message {
 /* The next three return false if the message has a format that this version does not know. */
 static bool parse_message(struct slice bytes, struct parsed_message *m)
 {
-    struct reader r;
-    reader_init(&r, bytes.data, bytes.size);
+    struct reader r = reader_of(bytes);
     uint8_t version = reader_u8(&r);
     m->count = reader_u32(&r);
     m->address = reader_string(&r);

@@ -109,8 +109,7 @@ static int64_t *find_row(struct shard_table *t, uint64_t name, uint32_t guess)
 
 bool shard_table_apply(struct shard_table *t, struct slice bytes)
 {
-    struct reader r;
-    reader_init(&r, bytes.data, bytes.size);
+    struct reader r = reader_of(bytes);
     uint32_t shards = reader_u16(&r);
     for (uint32_t i = 0; !r.failed && reader_left(&r) > 0; i++) {
         int64_t unwanted[SHARD_COUNT];

@@ -102,8 +102,7 @@ static bool pair_load(struct shard_table_pair *pair, struct slice bytes)
 
 bool watermark_exchange_load(struct watermark_exchange *x, uint32_t shard, struct slice saved)
 {
-    struct reader r;
-    reader_init(&r, saved.data, saved.size);
+    struct reader r = reader_of(saved);
     struct slice sent = reader_string(&r);
     struct slice received = reader_bytes(&r, reader_left(&r));
     return !r.failed && pair_load(&x->sent, sent) && pair_load(&x->received[shard], received);

@@ -30,8 +30,7 @@ bool predecessor_has_mark(struct slice predecessor, const struct mark *m)
     if (predecessor.size == 0) {
         return false;
     }
-    struct reader in;
-    reader_init(&in, predecessor.data, predecessor.size);
+    struct reader in = reader_of(predecessor);
     uint64_t epoch = reader_u64(&in);
     uint32_t count = reader_u32(&in);
     for (uint32_t i = 0; i < count && !in.failed; i++) {

@@ -127,8 +127,7 @@ int route_each_noted(const struct share *share, struct store *store, uint32_t sh
     if (rc < 0 || note.size == 0) {
         return rc < 0 ? rc : 0;
     }
-    struct reader in;
-    reader_init(&in, note.data, note.size);
+    struct reader in = reader_of(buffer_slice(&note));
     while (reader_left(&in) > 0) {
         struct route *route = decode(share, &in);
         if (route == NULL) {

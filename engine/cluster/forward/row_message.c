@@ -33,8 +33,7 @@ void row_message_encode(const struct row_message *m, struct buffer *into)
 
 static bool has_whole_rows(const struct row_message *m)
 {
-    struct reader r;
-    reader_init(&r, m->rows.data, m->rows.size);
+    struct reader r = reader_of(m->rows);
     for (uint32_t i = 0; i < m->row_count && !r.failed; i++) {
         if (m->form.size == 0) {
             (void)reader_bytes(&r, reader_u32(&r));
@@ -55,8 +54,7 @@ enum row_message_kind row_message_decode(struct slice bytes, struct row_message 
     if (bytes.size <= MAGIC_BYTES || memcmp(bytes.data, MAGIC, MAGIC_BYTES) != 0) {
         return ROW_MESSAGE_FOREIGN;
     }
-    struct reader r;
-    reader_init(&r, bytes.data + MAGIC_BYTES, bytes.size - MAGIC_BYTES);
+    struct reader r = reader_of(slice_after(bytes, MAGIC_BYTES));
     if (reader_u8(&r) != VERSION) {
         return ROW_MESSAGE_NEWER;
     }

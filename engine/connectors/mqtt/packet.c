@@ -30,8 +30,7 @@ int mqtt_read_header(struct slice bytes, uint32_t *size)
     if (bytes.size < 2) {
         return 0;
     }
-    struct reader in;
-    reader_init(&in, bytes.data + 1, bytes.size - 1);
+    struct reader in = reader_of(slice_after(bytes, 1));
     *size = read_varint(&in);
     if (in.failed) {
         return bytes.size > LENGTH_BYTES_MAX ? -1 : 0;
@@ -55,8 +54,7 @@ bool mqtt_next_property(struct slice *properties, struct mqtt_property *p)
     if (properties->size == 0) {
         return false;
     }
-    struct reader in;
-    reader_init(&in, properties->data, properties->size);
+    struct reader in = reader_of(*properties);
     *p = (struct mqtt_property){.id = reader_u8(&in)};
     switch ((enum form)forms[p->id]) {
     case UNKNOWN:
@@ -130,8 +128,7 @@ static void read_publish(struct reader *in, uint8_t flags, struct mqtt_packet *p
 
 bool mqtt_read_packet(struct slice bytes, enum mqtt_version version, struct mqtt_packet *p)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t first = reader_u8(&in);
     *p = (struct mqtt_packet){.type = (enum mqtt_type)(first >> 4), .size = read_varint(&in)};
     p->is_cut = p->size > reader_left(&in);

@@ -380,8 +380,7 @@ static int take(struct source_finder *f, const struct recorded_block *b, struct 
                 struct error *e)
 {
     struct rate *rate = block->input = arena_alloc(f->arena, sizeof *rate);
-    struct reader in;
-    reader_init(&in, b->details.data, b->details.size);
+    struct reader in = reader_of(b->details);
     rate->first = reader_u64(&in);
     rate->since_ms = (int64_t)reader_u64(&in);
     rate->rows_per_second = reader_u64(&in);

@@ -44,8 +44,7 @@ void object_past_describe(const struct known_file *known, const struct source_bl
 
 static int read_details(const struct recorded_block *b, struct wanted *w, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, b->details.data, b->details.size);
+    struct reader in = reader_of(b->details);
     struct slice key = reader_string(&in);
     *w = (struct wanted){.version = (int64_t)reader_u64(&in), .as_file = *b};
     w->size = reader_u64(&in);

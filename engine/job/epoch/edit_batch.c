@@ -165,8 +165,7 @@ int edit_batch_repeat(struct data_folder *data, struct driver *d, const struct p
     OWNED_BUFFER text = {.max = STATE_EDIT_BYTES_MAX};
     struct slice section = past_find(b, PAST_EDIT, 0);
     struct identity_set recorded = {.count = 0};
-    struct reader in;
-    reader_init(&in, section.data, section.size);
+    struct reader in = reader_of(section);
     uint64_t blob = reader_u64(&in);
     struct state_edit edit = {.operator_name = reader_string(&in), .recorded = &recorded};
     int rc = identity_set_decode(reader_bytes(&in, reader_left(&in)), &recorded, e);

@@ -86,8 +86,7 @@ int skips_save(struct skips *s, const struct job *job, uint64_t epoch, struct er
 /* @return whether the skip belongs to this script and this epoch */
 static bool decode(uint64_t script_hash, uint64_t epoch, struct slice bytes, struct host_skip *s)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     bool same_script = reader_u64(&in) == script_hash;
     bool same_epoch = reader_u64(&in) == epoch;
     *s = (struct host_skip){.operator_id = (uint32_t)reader_u64(&in)};

@@ -32,8 +32,7 @@ static void encode(const struct job_clock_kept *k, char bytes[RECORD_BYTES])
 
 static int decode(const struct buffer *value, struct job_clock_kept *k, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, value->data, value->size);
+    struct reader in = reader_of(buffer_slice(value));
     bool is_known = reader_u8(&in) == RECORD_VERSION;
     k->offset_ms = (int64_t)reader_u64(&in);
     k->shift_ms = (int64_t)reader_u64(&in);

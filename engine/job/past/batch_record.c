@@ -56,8 +56,7 @@ bool past_next_section(const struct past_batch *b, size_t *at, struct past_secti
     if (*at >= b->sections.size) {
         return false;
     }
-    struct reader in;
-    reader_init(&in, b->sections.data + *at, b->sections.size - *at);
+    struct reader in = reader_of(slice_after(buffer_slice(&b->sections), *at));
     section->kind = (enum past_section_kind)reader_u8(&in);
     section->member = reader_u32(&in);
     section->bytes = reader_string(&in);

@@ -222,10 +222,9 @@ int rebuilt_add_note(const struct data_folder *d, struct error *e)
     OWNED char *path = path_of(d, "note");
     OWNED_BUFFER record = {.max = PAST_RECORD_BYTES_MAX};
     OWNED_PAST_BATCH note;
-    struct reader in;
     past_batch_init(&note);
     int rc = disk_read(&disk_real, path, &record, e);
-    reader_init(&in, record.data, record.size);
+    struct reader in = reader_of(buffer_slice(&record));
     if (rc == 0 && past_batch_decode(&in, &note) != 0) {
         rc = error_set(e, MILL_ECORRUPT, "%s is damaged", path);
     }

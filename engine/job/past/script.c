@@ -56,8 +56,7 @@ int past_script_read(const char *data_path, uint64_t name, struct past_script *s
     if (rc != 0) {
         return rc;
     }
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(buffer_slice(&bytes));
     uint8_t flags = reader_u8(&in);
     struct slice folder = reader_string(&in);
     struct slice zone = (flags & HAS_ZONE) != 0 ? reader_string(&in) : (struct slice){NULL, 0};

@@ -56,8 +56,7 @@ static int read_version(struct data_folder *d, struct error *e)
     if (rc != 1) {
         return rc == 0 ? make_identity(d, e) : rc;
     }
-    struct reader in;
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(buffer_slice(&value));
     uint32_t version = reader_u32(&in);
     d->store_id = reader_u64(&in);
     if (in.failed) {

@@ -4,8 +4,7 @@
 
 static bool has_wanted_part(struct key_search *s, struct slice key)
 {
-    struct reader in;
-    reader_init(&in, key.data, key.size);
+    struct reader in = reader_of(key);
     bool is_found = false;
     int depth = 0;
     do {

@@ -112,8 +112,7 @@ static int follow(const struct data_folder *d, bool cuts, struct error *e)
     if (rc != 1) {
         return rc;
     }
-    struct reader in;
-    reader_init(&in, note.data, note.size);
+    struct reader in = reader_of(buffer_slice(&note));
     for (rc = 0; rc == 0 && reader_left(&in) > 0;) {
         rc = follow_file(d, &in, cuts, e);
     }

@@ -13,8 +13,7 @@ int withdrawn_read(struct store *store, struct withdrawn *w, struct error *e)
     if (rc != 1) {
         return rc;
     }
-    struct reader in;
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(buffer_slice(&value));
     w->since = reader_u64(&in);
     while (!in.failed && reader_left(&in) > 0 && w->count < VERSIONS_KEPT) {
         w->hashes[w->count++] = reader_u64(&in);

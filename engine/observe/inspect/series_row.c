@@ -139,8 +139,7 @@ static bool is_among(const char *names, struct slice name)
  */
 static bool has_field(const struct series_row *r)
 {
-    struct reader from;
-    reader_init(&from, r->numbers.data, r->numbers.size);
+    struct reader from = reader_of(buffer_slice(&r->numbers));
     for (uint32_t i = 0; i < r->count && !r->numbers.failed; i++) {
         if (slice_equal(reader_string(&from), buffer_slice(&r->field))) {
             return true;

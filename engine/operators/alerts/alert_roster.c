@@ -40,10 +40,9 @@ static enum sort sort_of(enum key_type type)
 /* The sort of a key, and those of its columns up to the first that is a list. @return how many */
 static uint32_t read_sorts(struct slice key, enum sort sorts[ROSTER_PLACES_MAX])
 {
-    struct reader in;
     struct key_element element;
     uint32_t count = 0;
-    reader_init(&in, key.data, key.size);
+    struct reader in = reader_of(key);
     while (count < ROSTER_PLACES_MAX && key_read(&in, count > 0, &element) &&
            element.type != KEY_IS_END) {
         sorts[count++] = sort_of(element.type);

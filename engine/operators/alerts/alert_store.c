@@ -37,8 +37,7 @@ static bool read_sample(struct reader *in, uint8_t flags, struct alert_sample *s
 
 int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t status = reader_u8(&in);
     uint8_t flags = reader_u8(&in);
     *s = (struct alert_state){.key.status = status, .is_by_clock = (flags & IS_BY_CLOCK) != 0};

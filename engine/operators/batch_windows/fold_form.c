@@ -11,8 +11,7 @@
 
 static bool is_part(struct slice part)
 {
-    struct reader in;
-    reader_init(&in, part.data, part.size);
+    struct reader in = reader_of(part);
     while (reader_left(&in) > 0) {
         struct slice value = reader_string(&in);
         size_t size = 0;
@@ -30,8 +29,7 @@ static int show_inverse(const struct state_subject *s, const struct key_state *k
     struct key_state parts = key_state_in(k, AREA_PANE);
     bool is_sound = true;
     if (k->items[0].area == AREA_VALUE) {
-        struct reader in;
-        reader_init(&in, k->items[0].value.data, k->items[0].value.size);
+        struct reader in = reader_of(k->items[0].value);
         (void)reader_u64(&in);
         is_sound = state_form_add_value(reader_bytes(&in, reader_left(&in)), &into->value);
     }

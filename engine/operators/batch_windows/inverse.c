@@ -60,8 +60,7 @@ static int take_part(void *context, const struct key_item *part, struct error *e
     struct inverse_run *w = context;
     int64_t time_ms = (int64_t)part->time_ms;
     bool leaves = time_ms <= w->from_ms;
-    struct reader in;
-    reader_init(&in, part->value.data, part->value.size);
+    struct reader in = reader_of(part->value);
     int rc = 0;
     while (rc == 0 && reader_left(&in) > 0 && (!leaves || time_ms <= w->before_ms)) {
         struct mill_cell cell = cell_of_msgpack(reader_string(&in));

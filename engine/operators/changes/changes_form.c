@@ -72,12 +72,11 @@ struct latest_row {
 static bool read_latest(const struct key_item *group, struct latest_row *row)
 {
     struct slice kept;
-    struct reader in;
     uint8_t flags = 0;
     if (!group_read_value(group->value, &flags, &row->indexed_ms, &kept)) {
         return false;
     }
-    reader_init(&in, kept.data, kept.size);
+    struct reader in = reader_of(kept);
     row->seen_ms = reader_u64(&in);
     return change_read_version(reader_bytes(&in, reader_left(&in)), &row->version);
 }

@@ -87,9 +87,8 @@ static int add_set(const struct group_view *g, struct slice tag, struct slice se
 
 int group_view_latest(const struct group_view *g, struct buffer *into, struct error *e)
 {
-    struct reader in;
     struct change_version v;
-    reader_init(&in, g->kept.data, g->kept.size);
+    struct reader in = reader_of(g->kept);
     (void)reader_u64(&in);
     bool is_sound =
         change_read_version(reader_bytes(&in, reader_left(&in)), &v) &&
@@ -99,9 +98,8 @@ int group_view_latest(const struct group_view *g, struct buffer *into, struct er
 
 int group_view_shown(const struct group_view *g, struct buffer *into, struct error *e)
 {
-    struct reader in;
     struct walk w;
-    reader_init(&in, g->kept.data, g->kept.size);
+    struct reader in = reader_of(g->kept);
     (void)reader_u64(&in);
     struct slice name = reader_string(&in);
     if (in.failed) {
@@ -119,8 +117,7 @@ int group_view_shown(const struct group_view *g, struct buffer *into, struct err
 /* The rows that events meet are kept as the right side, whatever the script calls them. */
 int group_view_join(const struct group_view *g, struct buffer *into, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, g->kept.data, g->kept.size);
+    struct reader in = reader_of(g->kept);
     struct slice right = reader_string(&in);
     struct slice left = reader_bytes(&in, reader_left(&in));
     if (in.failed) {

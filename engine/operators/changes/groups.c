@@ -187,8 +187,7 @@ static int step(struct change_reader *r, struct error *e)
 
 bool group_read_value(struct slice value, uint8_t *flags, uint64_t *indexed_ms, struct slice *kept)
 {
-    struct reader in;
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(value);
     *flags = reader_u8(&in);
     *indexed_ms = (*flags & GROUP_HAS_DEADLINE) != 0 ? reader_u64(&in) : 0;
     *kept = reader_bytes(&in, reader_left(&in));

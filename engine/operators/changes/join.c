@@ -352,8 +352,7 @@ static int take_events(struct join *j, struct error *e)
 static int run_group(void *context, struct group *g, struct error *e)
 {
     struct join *j = context;
-    struct reader in;
-    reader_init(&in, g->stored.data, g->stored.size);
+    struct reader in = reader_of(g->stored);
     j->g = g;
     j->old_right = g->stored.size > 0 ? reader_string(&in) : g->stored;
     spool_clear(&j->changed);
@@ -409,12 +408,11 @@ static void watch_group(struct join_watch *w, struct slice key, struct slice val
     uint8_t flags = 0;
     uint64_t indexed_ms = 0;
     struct slice sets;
-    struct reader in;
     if (change_address_size(key) != key.size ||
         !group_read_value(value, &flags, &indexed_ms, &sets)) {
         return;
     }
-    reader_init(&in, sets.data, sets.size);
+    struct reader in = reader_of(sets);
     if (reader_string(&in).size > 0) {
         watch_address(w, key, true);
     }

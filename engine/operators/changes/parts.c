@@ -103,8 +103,7 @@ static struct part *find_or_add(struct parts *p, struct slice tag)
 
 bool parts_read(struct parts *p, struct slice kept)
 {
-    struct reader in;
-    reader_init(&in, kept.data, kept.size);
+    struct reader in = reader_of(kept);
     arena_reset(&p->arena);
     p->count = 0;
     p->rows = kept.size > 0 ? reader_u64(&in) : 0;
@@ -157,12 +156,11 @@ static bool add_number(struct parts *p, struct part *part, const struct mill_cel
 static int take_row(struct parts *p, const struct row_change *c, struct error *e)
 {
     struct slice value = c->delta < 0 ? c->old : c->new;
-    struct reader in;
     if (c->delta < 0 && p->rows == 0) {
         return 0; /* its window had expired, and --reset-time has opened it again */
     }
     p->rows += (uint64_t)c->delta;
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(value);
     while (!in.failed && reader_left(&in) > 0) {
         struct slice tag = read_tag(&in);
         struct mill_cell number = change_read_number(&in);
@@ -262,8 +260,7 @@ int parts_change(struct parts *p, const struct row_place *place, struct slice ke
         rc = take_row(p, changes->at, e);
     }
     while (rc == 0 && changes->at != NULL) {
-        struct reader in;
-        reader_init(&in, changes->at->suffix.data, changes->at->suffix.size);
+        struct reader in = reader_of(changes->at->suffix);
         struct slice tag = read_tag(&in);
         rc = in.failed || subtracts(tag) ? row_set_damaged(e)
                                          : run_set(p, find_or_add(p, tag), place, key, changes, e);
@@ -400,8 +397,7 @@ static int add_folded(struct parts *p, struct slice tag, struct error *e)
 
 int parts_make_result(struct parts *p, struct slice key, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, p->wanted.data, p->wanted.size);
+    struct reader in = reader_of(p->wanted);
     p->cell_count = 0;
     while (reader_left(&in) > 0) {
         struct slice tag = read_tag(&in);

@@ -24,8 +24,7 @@ static int spill_items(struct session_items *s, struct error *e)
 int session_items_add(struct session_items *s, struct slice id, struct slice items, struct error *e)
 {
     struct change_item item;
-    struct reader in;
-    reader_init(&in, items.data, items.size);
+    struct reader in = reader_of(items);
     while (change_next_item(&in, &item)) {
         buffer_clear(&s->suffix);
         (void)!buffer_append_byte(&s->suffix, 0); /* a shuffle takes no empty key */

@@ -32,8 +32,7 @@ static int seek(struct session_set *s, struct row_place place, uint64_t from_ms,
 int session_set_open(struct session_set *s, const struct row_place *group, struct slice kept,
                      struct error *e)
 {
-    struct reader in;
-    reader_init(&in, kept.data, kept.size);
+    struct reader in = reader_of(kept);
     uint32_t count = kept.size > 0 ? reader_u32(&in) : 0;
     s->open_ms = 0;
     s->sessions = STATE_EMPTY;

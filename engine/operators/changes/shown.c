@@ -195,8 +195,7 @@ static bool warn_of_rivals(const struct group *g, struct row_head head)
 static int run_group(void *context, struct group *g, struct error *e)
 {
     struct shown *s = context;
-    struct reader in;
-    reader_init(&in, g->stored.data, g->stored.size);
+    struct reader in = reader_of(g->stored);
     s->hash = g->stored.size > 0 ? reader_u64(&in) : 0;
     s->name = g->stored.size > 0 ? reader_string(&in) : (struct slice){"", 0};
     struct slice set = reader_bytes(&in, reader_left(&in));

@@ -76,8 +76,7 @@ static void index_records(struct mill_match *m)
 
 static bool read_stored(struct mill_match *m, struct slice stored)
 {
-    struct reader in;
-    reader_init(&in, stored.data, stored.size);
+    struct reader in = reader_of(stored);
     return slice_equal(reader_string(&in), m->pattern.legend) &&
            matches_read(&m->kept, reader_bytes(&in, reader_left(&in)), m->pattern.step_count);
 }

@@ -416,8 +416,7 @@ static void read_match(struct matches *m, struct reader *in, uint32_t step_count
 
 bool matches_read(struct matches *m, struct slice bytes, uint32_t step_count)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     matches_clear(m);
     bool is_old = bytes.size == 0 || bytes.data[0] != HAS_VARINTS;
     (void)reader_bytes(&in, is_old ? 0 : 1);

@@ -64,8 +64,7 @@ static void take_renamed(struct reader *in, const struct meter *m, struct meter_
 int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key *k,
                      struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     (void)reader_u64(&in);
     k->last_ms = reader_u64(&in);
     k->open_ms = reader_u64(&in);
@@ -162,8 +161,7 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
     if (!has_state_size(bytes)) {
         return state_form_damaged(s, e);
     }
-    struct reader in;
-    reader_init(&in, bytes.data + HEAD_BYTES, bytes.size - HEAD_BYTES);
+    struct reader in = reader_of(slice_after(bytes, HEAD_BYTES));
     mill_pack_array(&into->value, (uint32_t)(reader_left(&in) / SERIES_BYTES));
     while (reader_left(&in) > 0) {
         struct meter_series series;

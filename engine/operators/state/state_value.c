@@ -35,8 +35,7 @@ static void read_extension(struct reader *in, struct key_times *times)
 
 int state_value_read(struct slice bytes, struct state_value *v, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     *v = (struct state_value){.times.named = {"", 0}};
     v->times.deadline_ms = reader_u64(&in);
     v->indexed_ms = reader_u64(&in);

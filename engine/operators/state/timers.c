@@ -190,8 +190,7 @@ void timers_forget(struct timers *t)
 
 bool timers_read_named(struct timers *t, struct slice list)
 {
-    struct reader in;
-    reader_init(&in, list.data, list.size);
+    struct reader in = reader_of(list);
     while (reader_left(&in) > 0) {
         uint64_t time_ms = reader_u64(&in);
         struct slice name = reader_string(&in);

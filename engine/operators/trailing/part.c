@@ -45,8 +45,7 @@ static int see_queue(struct trail_part *p, struct error *e)
 
 int trail_part_read(struct trail_part *p, struct slice stored, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, stored.data, stored.size);
+    struct reader in = reader_of(stored);
     p->count = reader_u64(&in);
     state_list_read(&p->queue, &in);
     if (has_total(p)) {

@@ -249,8 +249,7 @@ static int contribute_old(void *context, struct slice element, const struct mill
 
 static int contribute_part(struct element_run *w, struct slice value, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(value);
     int rc = 0;
     while (reader_left(&in) > 0 && rc == 0) {
         struct slice place = reader_bytes(&in, ELEMENT_PLACE_BYTES);
@@ -423,12 +422,11 @@ static int recall_run(void *context, const struct late_run *run, struct error *e
 static int check_version(void *context, const struct key_item *item, struct error *e)
 {
     const struct element_run *w = context;
-    struct reader in;
     (void)e;
     if (item->area == AREA_VALUE) {
         return 0; /* the time of a key */
     }
-    reader_init(&in, item->value.data, item->value.size);
+    struct reader in = reader_of(item->value);
     reader_bytes(&in, ELEMENT_PLACE_BYTES);
     struct slice first = reader_string(&in);
     uint16_t version = item->area == AREA_ELEMENT ? value_version_take(&first) : 1;

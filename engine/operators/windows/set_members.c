@@ -45,13 +45,12 @@ static int settle_part(struct stage_chunk *c, const struct mill_group *g, struct
     (void)!bytes_add_string(&name, form->parts[i].name.data, form->parts[i].name.size);
     size_t prefix_size = name.size;
     struct new_elements found;
-    struct reader in;
     struct element element;
     new_elements_init(&found, m.at, add_member, &m);
     found.is_empty = !summary_has_outside(&s->columns[i]);
     struct state_range all = state_names(key_item_named(m.pane, buffer_slice(&name)));
     int rc = found.is_empty ? state_remove_all(m.at, all, e) : 0;
-    reader_init(&in, s->set.data, s->set.size);
+    struct reader in = reader_of(s->set);
     while (rc == 0 && element_set_next(&in, form->width, &element)) {
         if ((element.bits >> form->parts[i].bit & 1) != 0) {
             name.size = prefix_size;

@@ -64,8 +64,7 @@ bool stored_sessions_read_item(const struct key_item *item, struct stored_sessio
 {
     bool has_name = item->rest.size == TIME_BYTES;
     uint64_t name = has_name ? bytes_get_u64(item->rest.data) : 0;
-    struct reader in;
-    reader_init(&in, item->value.data, item->value.size);
+    struct reader in = reader_of(item->value);
     s->home = (name & FLAG) != 0 ? SESSION_OPEN_ITEM : SESSION_KEPT;
     s->span.first_ms = read_time_and_totals(&in, &s->parts);
     s->span.last_ms = (int64_t)(name & ~FLAG);

@@ -36,8 +36,7 @@ static bool move_set(struct slice set, const struct summary_schema *from,
     uint32_t count = 0;
     uint32_t capacity = 0;
     struct element element;
-    struct reader in;
-    reader_init(&in, set.data, set.size);
+    struct reader in = reader_of(set);
     while (element_set_next(&in, from->width, &element)) {
         element.bits = move_bits(element.bits, from, to, found);
         if (element.bits != 0) {

@@ -156,8 +156,7 @@ static bool show_result(const struct scale *scale, const struct key_state *k,
     if (latest.count == 0) {
         return true;
     }
-    struct reader in;
-    reader_init(&in, latest.items[0].value.data, latest.items[0].value.size);
+    struct reader in = reader_of(latest.items[0].value);
     uint64_t end_ms = reader_u64(&in);
     mill_pack_map(state_shown_more(into, "result"), 2);
     msgpack_add_number(&into->more, "end", end_ms < TIME_MAX ? time_of(scale, (int64_t)end_ms) : 0);

@@ -123,8 +123,7 @@ static void write_part(struct renumbering *r, struct slice part, struct buffer *
 
 static void write_elements(struct renumbering *r, struct slice part, struct buffer *into)
 {
-    struct reader in;
-    reader_init(&in, part.data, part.size);
+    struct reader in = reader_of(part);
     while (reader_left(&in) > 0 && !in.failed) {
         struct position p;
         (void)!bytes_add_u64(into, reader_u64(&in));

@@ -144,8 +144,7 @@ static bool show_list(const struct window_value *v, struct buffer *into)
     OWNED_ITEMS all = {.count = 0};
     bool is_sound = gather_packed(v, true, &all);
     for (uint32_t i = 0; i < v->elements.count && is_sound; i++) {
-        struct reader in;
-        reader_init(&in, v->elements.items[i].value.data, v->elements.items[i].value.size);
+        struct reader in = reader_of(v->elements.items[i].value);
         while (reader_left(&in) > 0 && !in.failed) {
             struct slice place = reader_bytes(&in, ELEMENT_PLACE_BYTES);
             struct slice value = reader_string(&in);
@@ -299,8 +298,7 @@ static bool show_set(const struct window_value *v, struct slice name, bool has_m
     }
     for (uint32_t i = 0; i < v->elements.count && is_sound; i++) {
         const struct key_item *p = &v->elements.items[i];
-        struct reader in;
-        reader_init(&in, p->rest.data, p->rest.size);
+        struct reader in = reader_of(p->rest);
         if ((char)reader_u8(&in) != MEMBER_TAG) {
             is_sound = gather_set(p->value, name, &all);
         } else if (slice_equal(reader_string(&in), name) && has_members) {

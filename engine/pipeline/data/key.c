@@ -365,8 +365,7 @@ void key_add_as_element(struct buffer *b, struct slice key)
 
 size_t key_element_size(struct slice bytes)
 {
-    struct reader r;
-    reader_init(&r, bytes.data, bytes.size);
+    struct reader r = reader_of(bytes);
     struct key_element element;
     uint32_t depth = 0;
     do {
@@ -385,8 +384,7 @@ int key_of_element(struct slice element, struct buffer *into)
     if (element.size == 0 || element.data[0] != KEY_STRING) {
         return buffer_append(into, element.data, element.size);
     }
-    struct reader r;
-    reader_init(&r, element.data, element.size);
+    struct reader r = reader_of(element);
     struct key_element string;
     if (!key_read(&r, true, &string)) {
         return MILL_ECORRUPT;

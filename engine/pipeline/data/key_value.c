@@ -97,9 +97,8 @@ static bool pack_element(struct reader *in, const struct key_element *element, i
 
 bool key_to_msgpack(struct slice key, struct buffer *into)
 {
-    struct reader in;
     struct key_element element;
-    reader_init(&in, key.data, key.size);
+    struct reader in = reader_of(key);
     return key_read(&in, false, &element) && pack_element(&in, &element, 0, into) &&
            reader_left(&in) == 0;
 }

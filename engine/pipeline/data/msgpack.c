@@ -295,8 +295,7 @@ size_t msgpack_map_header(const void *bytes, size_t size, uint32_t *count)
 
 struct msgpack_item msgpack_step(struct slice bytes, size_t *at)
 {
-    struct reader r;
-    reader_init(&r, bytes.data + *at, bytes.size - *at);
+    struct reader r = reader_of(slice_after(bytes, *at));
     struct head h = read_head(&r);
     reader_bytes(&r, h.skip);
     size_t end = bytes.size - reader_left(&r);
@@ -314,8 +313,7 @@ struct slice msgpack_record(struct slice value)
     if (value.size >= 3 && b[0] == 0xc7 && b[2] == MSGPACK_RECORD && b[1] <= value.size - 3) {
         return (struct slice){value.data + 3, b[1]};
     }
-    struct reader r;
-    reader_init(&r, value.data, value.size);
+    struct reader r = reader_of(value);
     struct head h = read_head(&r);
     struct slice json = reader_bytes(&r, h.skip);
     bool is_record = !r.failed && h.is_extension && !h.is_bad && !h.is_spelled;
@@ -333,8 +331,7 @@ static bool is_spelling(struct slice content)
 
 struct slice msgpack_spelling(struct slice value, double *number)
 {
-    struct reader r;
-    reader_init(&r, value.data, value.size);
+    struct reader r = reader_of(value);
     struct head h = read_head(&r);
     struct slice content = reader_bytes(&r, h.skip);
     *number = (double)NAN;
@@ -351,15 +348,13 @@ struct slice msgpack_spelling(struct slice value, double *number)
 
 bool msgpack_is_decimal(struct slice value)
 {
-    struct reader r;
-    reader_init(&r, value.data, value.size);
+    struct reader r = reader_of(value);
     return read_head(&r).type == MSGPACK_DECIMAL;
 }
 
 bool msgpack_is_sum(struct slice value)
 {
-    struct reader r;
-    reader_init(&r, value.data, value.size);
+    struct reader r = reader_of(value);
     return read_head(&r).type == MSGPACK_SUM;
 }
 

@@ -110,8 +110,7 @@ void absences_encode(const struct absences *a, struct buffer *into)
 
 int absences_decode(struct absences *a, struct slice bytes, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     for (a->count = 0; reader_left(&in) > 0 && !in.failed && a->count < LIMIT_SOURCES_MAX;) {
         struct absence *one = &a->items[a->count++];
         *one = (struct absence){.source = reader_u16(&in)};

@@ -180,8 +180,7 @@ void mill_change_version(struct buffer *value, double time_ms, double start_ms, 
 
 bool change_read_version(struct slice bytes, struct change_version *v)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t flags = reader_u8(&in);
     *v = (struct change_version){.is_filled = (flags & IS_FILLED) != 0};
     v->position = (flags & HAS_POSITION) != 0 ? reader_bytes(&in, POSITION_BYTES).data : NULL;
@@ -267,8 +266,7 @@ static void move_window(struct buffer *address, uint64_t step_ms)
 int change_send(struct mill_shuffle *to, struct slice row, const struct change *change,
                 struct buffer *scratch, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, row.data, row.size);
+    struct reader in = reader_of(row);
     struct slice place = change_read_string(&in);
     uint32_t count = change_read_size(&in);
     uint64_t end_ms = count > 0 ? reader_u64(&in) : 0;

@@ -517,8 +517,7 @@ static void rank_as_released(struct identity_set *set)
 int identity_members_decode(struct slice bytes, struct identity_set *set, struct error *e)
 {
     *set = (struct identity_set){0};
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t version = reader_u8(&in);
     if (!in.failed && version > SET_VERSION) {
         return error_set(e, MILL_EREFUSED,

@@ -68,11 +68,10 @@ static struct join_keys *all_joins;
 /* @return false: the key has an empty list, which stands for a null */
 static bool read_form(struct slice key, struct key_form *form)
 {
-    struct reader in;
     struct key_element part;
     enum key_type last = KEY_IS_END;
     int depth = 0;
-    reader_init(&in, key.data, key.size);
+    struct reader in = reader_of(key);
     *form = (struct key_form){.types = 0};
     while (reader_left(&in) > 0 && key_read(&in, depth > 0, &part)) {
         enum key_type type = part.type;

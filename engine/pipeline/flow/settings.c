@@ -105,8 +105,7 @@ static const char *read_text(struct reader *in, struct arena *arena)
 
 bool settings_decode(struct slice bytes, struct arena *arena, struct settings *s)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint32_t count = reader_u16(&in);
     struct setting *items = arena_alloc(arena, (count + 1) * sizeof *items);
     for (uint32_t i = 0; i < count && !in.failed; i++) {

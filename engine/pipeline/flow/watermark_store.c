@@ -103,8 +103,7 @@ static bool read_basis(struct watermark *w, struct reader *in)
 
 int watermark_decode(struct watermark *w, struct slice bytes, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t version = reader_u8(&in);
     w->now_ms = (int64_t)reader_u64(&in);
     w->largest_ms = (int64_t)reader_u64(&in);
@@ -142,8 +141,7 @@ int watermark_partition_decode(struct watermark *w, uint16_t source, uint64_t pa
         return error_set(e, MILL_ECORRUPT, "the record of a watermark's partition is damaged");
     }
     struct watermark_partition *p = watermark_find(w, source, partition);
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     p->now.seen_ms = (int64_t)reader_u64(&in);
     p->now.idle_ms = (int64_t)reader_u64(&in);
     if (reader_left(&in) > 0) {

@@ -37,8 +37,7 @@ int manifest_encode(const struct manifest *m, struct buffer *into)
 
 int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t version = reader_u8(&in);
     m->kind = reader_u8(&in);
     m->output = reader_u16(&in);

@@ -75,8 +75,7 @@ bool row_view_next(const struct row_view *v, struct slice *rest, struct slice *r
     if (rest->size == 0) {
         return false;
     }
-    struct reader in;
-    reader_init(&in, rest->data, rest->size);
+    struct reader in = reader_of(*rest);
     if (v->framing == ROWS_LINES) {
         const char *end = memchr(rest->data, '\n', rest->size);
         *row = reader_bytes(&in, end == NULL ? rest->size : (size_t)(end - rest->data));
@@ -198,8 +197,7 @@ bool row_view_repair(struct row_view *v, const struct row_repair *m, struct buff
 static void printed_json(struct row_view *v, struct slice row, struct buffer *into)
 {
     (void)v;
-    struct reader in;
-    reader_init(&in, row.data, row.size);
+    struct reader in = reader_of(row);
     reader_string(&in); /* the key by which print sorts */
     row_view_add_text(reader_string(&in), into);
 }

@@ -193,8 +193,7 @@ static void decode_list(struct reader *in, struct named_texts *list)
 
 int source_text_decode(struct slice bytes, struct source_text *s, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t version = reader_u8(&in);
     OWNED char *path = take_text(reader_string(&in));
     source_text_init(s, path, NULL, reader_string(&in));

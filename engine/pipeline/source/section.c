@@ -220,8 +220,7 @@ int section_decode(struct section *s, struct slice bytes, struct error *e)
     if (bytes.size == 0) {
         return 0;
     }
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     s->letter = (char)reader_u8(&in);
     s->reading = reader_u64(&in);
     uint32_t runs = reader_u32(&in);

@@ -182,8 +182,7 @@ static bool ends_soon(const struct sorting *s, struct reader rest)
 static int add_block(struct sorting *s, const struct state_cursor *block, struct error *e)
 {
     uint64_t until_ms = s->release->until_ms;
-    struct reader in;
-    reader_init(&in, block->item.value.data, block->item.value.size);
+    struct reader in = reader_of(block->item.value);
     int rc = take_records(s, &in, until_ms, e);
     if (rc == 0 && reader_left(&in) > 0 && until_ms >= s->stored.released_ms && ends_soon(s, in)) {
         s->note.first_ms = min_u64(s->note.first_ms, reader_u64(&in));

@@ -13,9 +13,8 @@ int held_each(const struct state_place *at, held_record_fn fn, void *context, st
     OWNED_CURSOR blocks;
     state_cursor_open(&blocks, at, held_blocks(&n));
     for (rc = 0; rc == 0 && (rc = state_cursor_next(&blocks, e)) == 1;) {
-        struct reader in;
         struct held_record r;
-        reader_init(&in, blocks.item.value.data, blocks.item.value.size);
+        struct reader in = reader_of(blocks.item.value);
         for (rc = 0; rc == 0 && (rc = held_next_record(&in, &r, e)) == 1;) {
             rc = r.time_ms >= n.released_ms ? fn(context, &r, e) : 0;
         }
@@ -45,12 +44,11 @@ static void append_record(struct buffer *block, const struct held_record *r)
 /* An added record may be earlier than the released ones, so these leave their blocks too. */
 static int edit_block(struct editing *x, const struct state_cursor *c, struct error *e)
 {
-    struct reader in;
     struct held_record r;
     bool is_changed = false;
     int rc = 0;
     buffer_clear(&x->block);
-    reader_init(&in, c->item.value.data, c->item.value.size);
+    struct reader in = reader_of(c->item.value);
     while ((rc = held_next_record(&in, &r, e)) == 1) {
         if (r.time_ms < x->released_ms || x->edit->removes(x->edit->context, r.key)) {
             is_changed = true;

@@ -31,8 +31,7 @@ static int read_position(struct store *store, uint16_t number, uint32_t shard, s
     if (rc != 0) {
         return rc;
     }
-    struct reader in;
-    reader_init(&in, bytes->data, bytes->size);
+    struct reader in = reader_of(buffer_slice(bytes));
     p->version = reader_u16(&in);
     p->is_over = reader_u8(&in) != 0;
     p->script = reader_u64(&in);

@@ -71,8 +71,7 @@ static void add(struct recorded_answers *r, struct slice key, struct recorded_an
 
 int recorded_answers_feed(struct recorded_answers *r, struct slice notes, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, notes.data, notes.size);
+    struct reader in = reader_of(notes);
     uint64_t meaning = reader_u64(&in);
     struct recorded_answer answer = {.asked_ms = (int64_t)reader_u64(&in), .batch = r->batch};
     while (meaning == r->meaning && reader_left(&in) > 0 && !in.failed) {

@@ -308,9 +308,8 @@ int delta_read_fragment(struct store *store, uint64_t epoch, uint32_t fragment,
 {
     OWNED_BUFFER bytes = {.max = FRAGMENT_BYTES_MAX};
     int rc = fragment_read(store, epoch, fragment, &bytes, e);
-    struct reader in;
     struct fragment_change c;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(buffer_slice(&bytes));
     while (rc >= 0 && (rc = fragment_next(&in, &c, e)) == 1) {
         if (c.change == STORE_PUT) {
             store_batch_put(batch, c.family, c.key, c.value);

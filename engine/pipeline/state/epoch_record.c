@@ -46,8 +46,7 @@ static void read_ranges(struct reader *in, struct epoch_record *r, uint64_t coun
 int epoch_record_decode(struct slice bytes, struct epoch_record *r, struct error *e)
 {
     *r = (struct epoch_record){0};
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     bool known = reader_u8(&in) == RECORD_VERSION;
     r->number = reader_u64(&in);
     r->time_ms = (int64_t)reader_u64(&in);

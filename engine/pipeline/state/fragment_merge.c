@@ -38,9 +38,8 @@ struct merging {
 
 void fragment_list_add(struct fragment_list *l, uint32_t number, struct slice fragment)
 {
-    struct reader in;
     struct fragment_change first;
-    reader_init(&in, fragment.data, fragment.size);
+    struct reader in = reader_of(fragment);
     int rc = fragment_next(&in, &first, NULL);
     check(rc == 1);
     first.key.data = arena_copy(&l->keys, first.key.data, first.key.size);

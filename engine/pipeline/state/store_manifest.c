@@ -48,8 +48,7 @@ void store_manifest_encode(const struct store_manifest *m, char bytes[STORE_MANI
 int store_manifest_check(const char *folder, const struct store_manifest *found,
                          struct slice recorded, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, recorded.data, recorded.size);
+    struct reader in = reader_of(recorded);
     uint64_t number = reader_u64(&in);
     uint64_t bytes = reader_u64(&in);
     bool is_whole = found->number > number || (found->number == number && found->bytes >= bytes);

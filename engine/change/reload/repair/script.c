@@ -24,8 +24,7 @@ static int read_text(const char *path, struct source_text *text, struct error *e
 {
     OWNED_BUFFER bytes = {.max = TEXT_BYTES_MAX};
     int rc = disk_read(&disk_real, path, &bytes, e);
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(buffer_slice(&bytes));
     struct slice given = reader_string(&in);
     rc = rc == 0 ? source_text_decode(reader_bytes(&in, reader_left(&in)), text, e) : rc;
     if (rc == 0) {

@@ -144,8 +144,7 @@ static int clear(struct store *fork, struct store_batch *batch, struct error *e)
 static int load_block(struct store *fork, struct slice block, struct store_batch *batch,
                       struct error *e)
 {
-    struct reader in;
-    reader_init(&in, block.data, block.size);
+    struct reader in = reader_of(block);
     int rc = 0;
     while (rc == 0 && reader_left(&in) > 0 && !in.failed) {
         enum store_family f = (enum store_family)reader_u8(&in);

@@ -42,8 +42,7 @@ void takeover_plan_encode(const struct takeover_plan *plan, struct buffer *into)
 
 int takeover_plan_decode(struct slice bytes, struct takeover_plan *plan, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     plan->index = reader_u64(&in);
     plan->first = reader_u64(&in);
     plan->first_time_ms = (int64_t)reader_u64(&in);

@@ -147,8 +147,7 @@ int file_record_decode(struct slice key, struct slice value, struct known_file *
         return fail(key, e);
     }
     f->serial = bytes_get_u32(key.data + SOURCE_KEY_SIZE);
-    struct reader r;
-    reader_init(&r, value.data, value.size);
+    struct reader r = reader_of(value);
     uint8_t version = reader_u8(&r);
     f->flags = reader_u8(&r);
     f->identity.device = reader_u64(&r);
@@ -197,8 +196,7 @@ void file_source_record_encode(const struct file_source_record *record, struct b
 int file_source_record_decode(struct slice key, struct slice value,
                               struct file_source_record *record, struct error *e)
 {
-    struct reader r;
-    reader_init(&r, value.data, value.size);
+    struct reader r = reader_of(value);
     uint8_t version = reader_u8(&r);
     *record = (struct file_source_record){.next_serial = reader_u32(&r),
                                           .lacks_losses = version == VERSION_NO_LOSS};

@@ -132,8 +132,7 @@ static struct kafka_lane *lane_of(struct kafka_finder *f, uint32_t index, struct
 static int read_details(struct kafka_finder *f, const struct recorded_block *b, struct wanted *w,
                         struct error *e)
 {
-    struct reader in;
-    reader_init(&in, b->details.data, b->details.size);
+    struct reader in = reader_of(b->details);
     struct slice topic = reader_string(&in);
     int32_t number = (int32_t)reader_u32(&in);
     *w = (struct wanted){.block = &b->block, .count = reader_u32(&in)};

@@ -90,8 +90,7 @@ static void read_change(struct reader *in, struct pg_message *m)
 
 bool pg_read_message(struct slice bytes, struct pg_message *m)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     uint8_t kind = reader_u8(&in);
     if (kind == 'w') {
         (void)reader_bytes(&in, DATA_HEAD_BYTES);

@@ -30,8 +30,7 @@ bool pg_position_decode(struct slice bytes, struct pg_position *p)
     if (bytes.size == 0) {
         return true;
     }
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     bool is_sound = varint_read(&in) == POSITION_VERSION;
     for (size_t at = 0; is_sound && at < used_bytes(p); at += sizeof(uint64_t)) {
         uint64_t number = varint_read(&in);

@@ -29,8 +29,7 @@ struct table_run {
 
 static bool read_row(struct slice kept, struct stored_row *row)
 {
-    struct reader in;
-    reader_init(&in, kept.data, kept.size);
+    struct reader in = reader_of(kept);
     row->generation = varint_read(&in);
     row->copies = varint_read(&in);
     row->unseen = varint_read(&in);
@@ -48,8 +47,7 @@ static void write_row(const struct stored_row *row, struct buffer *into)
 
 static struct pg_line read_entry(struct slice value)
 {
-    struct reader in;
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(value);
     struct pg_line line = {.op = (enum pg_op)reader_u8(&in)};
     line.generation = varint_read(&in);
     line.unchanged = change_read_string(&in);

@@ -162,8 +162,7 @@ int catalog_encode(const struct catalog *c, struct buffer *into)
 
 struct catalog *catalog_decode(struct slice bytes, const struct source_text *script)
 {
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     struct catalog *c = memory_zero(1, sizeof *c);
     int rc = identity_members_decode(reader_string(&in), &c->members, NULL);
     c->script = *script;

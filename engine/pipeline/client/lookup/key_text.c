@@ -60,9 +60,8 @@ static const char *add_element(const struct key_element *element, struct arena *
 
 const char *key_cells_read(struct slice key, struct arena *arena, struct key_cells *cells)
 {
-    struct reader r;
     struct key_element element;
-    reader_init(&r, key.data, key.size);
+    struct reader r = reader_of(key);
     cells->count = 0;
     if (!key_read(&r, false, &element)) {
         return DAMAGED;

@@ -95,12 +95,10 @@ void element_space_deinit(struct element_space *space)
 /* @param at  has room for both  @return the end of what was written */
 static char *unite_two(struct slice left, struct slice right, uint32_t width, char *at)
 {
-    struct reader a;
-    struct reader b;
     struct element x;
     struct element y;
-    reader_init(&a, left.data, left.size);
-    reader_init(&b, right.data, right.size);
+    struct reader a = reader_of(left);
+    struct reader b = reader_of(right);
     bool has_x = element_set_next(&a, width, &x);
     bool has_y = element_set_next(&b, width, &y);
     while (has_x && has_y) {

@@ -27,10 +27,9 @@ void summary_add_aggregate(struct buffer *schema, enum summary_kind kind, struct
 bool summary_read_schema(struct slice bytes, struct summary_aggregate *aggregates,
                          struct summary_schema *schema)
 {
-    struct reader in;
     uint32_t sets = 0;
     *schema = (struct summary_schema){.parts = aggregates, .bytes = bytes};
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     while (reader_left(&in) > 0 && !in.failed && schema->count < LIMIT_AGGREGATES_MAX) {
         struct summary_aggregate *aggregate = &aggregates[schema->count++];
         uint8_t kind = reader_u8(&in);
@@ -60,9 +59,8 @@ bool summary_takes(enum summary_kind kind, const double place[4], const double t
 static void count_set(const struct summary_schema *schema, struct summary *s)
 {
     uint64_t counts[64] = {0};
-    struct reader in;
     struct element element;
-    reader_init(&in, s->set.data, s->set.size);
+    struct reader in = reader_of(s->set);
     while (element_set_next(&in, schema->width, &element)) {
         for (uint64_t bits = element.bits; bits != 0; bits &= bits - 1) {
             counts[__builtin_ctzll(bits)]++;
@@ -159,9 +157,8 @@ bool summary_read(const struct summary_schema *schema, struct slice bytes, struc
     if (schema->count == 0 || !slice_equal(summary_schema_of(bytes), schema->bytes)) {
         return false;
     }
-    struct reader in;
     size_t head = HEAD_BYTES + schema->bytes.size;
-    reader_init(&in, bytes.data + head, bytes.size - head);
+    struct reader in = reader_of(slice_after(bytes, head));
     for (uint32_t i = 0; i < schema->count; i++) {
         s->columns[i].count = double_of_bits(reader_u64(&in));
         s->columns[i].value = double_of_bits(reader_u64(&in));

@@ -41,8 +41,7 @@ int roll_encode(const struct roll *r, const char *folder, const char *suffix, st
 int roll_decode(struct slice bytes, struct open_file *f, struct error *e)
 {
     struct roll *r = &f->roll;
-    struct reader in;
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(bytes);
     bool known = reader_u8(&in) == ROLL_VERSION;
     r->is_open = true;
     r->first_epoch = reader_u64(&in);

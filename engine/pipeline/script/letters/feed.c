@@ -153,8 +153,7 @@ static void make_message(struct feeder *f)
     messages_clear(&f->messages);
     f->messages.topic = (struct slice){"", 0};
     if (l->message.size > 0) {
-        struct reader in;
-        reader_init(&in, l->message.data, l->message.size);
+        struct reader in = reader_of(l->message);
         f->messages.topic = reader_string(&in);
         f->messages.partition = (int32_t)reader_u32(&in);
         m.time_ms = (int64_t)reader_u64(&in);

@@ -40,8 +40,7 @@ int received_frames_add(struct buffer *into, const struct framing *f, struct sli
 
 bool received_message_next(struct slice *bytes, struct message *m)
 {
-    struct reader in;
-    reader_init(&in, bytes->data, bytes->size);
+    struct reader in = reader_of(*bytes);
     uint8_t fault_size = reader_u8(&in);
     uint16_t key_size = reader_u16(&in);
     uint32_t headers_size = reader_u32(&in);

@@ -75,8 +75,7 @@ static bool has_all(const struct receiver_finder *f, const struct wanted *w)
 static int find(struct receiver_finder *f, const struct recorded_block *b, struct wanted *w,
                 struct error *e)
 {
-    struct reader in;
-    reader_init(&in, b->first_details.data, b->first_details.size);
+    struct reader in = reader_of(b->first_details);
     w->number = reader_u16(&in);
     w->key = reader_u64(&in);
     w->at = reader_u64(&in);

@@ -18,8 +18,7 @@ struct entry_reader {
 
 static inline struct slice entry_address_in(struct slice row)
 {
-    struct reader in;
-    reader_init(&in, row.data, row.size);
+    struct reader in = reader_of(row);
     return row.size == 0 ? row : change_read_string(&in);
 }
 

@@ -135,7 +135,6 @@ static int read_identity(const struct state_line *line, enum identity_category c
                          struct buffer *bytes, struct identity_set *one, struct slice *rest,
                          struct error *e)
 {
-    struct reader in;
     *one = (struct identity_set){.count = 0};
     if (line->stored.size == 0) {
         return error_set(e, MILL_EINVAL, "it has no \"key\"");
@@ -144,7 +143,7 @@ static int read_identity(const struct state_line *line, enum identity_category c
     if (rc != 0) {
         return rc;
     }
-    reader_init(&in, bytes->data, bytes->size);
+    struct reader in = reader_of(buffer_slice(bytes));
     rc = identity_set_decode(reader_string(&in), one, NULL);
     *rest = reader_bytes(&in, reader_left(&in));
     bool is_sound = rc == 0 && one->count == 1 && one->items[0].category == category &&
@@ -181,7 +180,6 @@ static int adopt(struct edit_lines *l, struct identity_set *one, const char *nam
 static int read_head(struct edit_lines *l, const struct state_line *line, struct error *e)
 {
     OWNED_BUFFER bytes = {.max = KIB};
-    struct reader in;
     if (!slice_is(line->export, TEXT_OF(STATE_LINES_VERSION))) {
         return error_set(e, MILL_EINVAL, "it was exported by a newer tidemill; use that one");
     }
@@ -189,7 +187,7 @@ static int read_head(struct edit_lines *l, const struct state_line *line, struct
     if (rc != 0 || !l->is_new || l->operator_count > 0) {
         return rc;
     }
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(buffer_slice(&bytes));
     l->record->time_ms = (int64_t)reader_u64(&in);
     l->record->clock_ms = (int64_t)reader_u64(&in);
     l->record->interval_ms = (int64_t)reader_u64(&in);

@@ -191,12 +191,11 @@ int state_line_unpack_key(const struct state_subject *s, const struct state_line
                           const struct key_state *k, struct key_items *into, struct error *e)
 {
     OWNED_BUFFER bytes = {.max = BYTES_MAX};
-    struct reader in;
     int rc = state_line_read_stored(line, &bytes, e);
     if (rc != 0) {
         return rc;
     }
-    reader_init(&in, bytes.data, bytes.size);
+    struct reader in = reader_of(buffer_slice(&bytes));
     if (reader_u64(&in) != meaning_of(s)) {
         return error_set(e, MILL_EINVAL, "it is the state of another operator than %s%s%s", s->kind,
                          *s->detail == '\0' ? "" : " of ", s->detail);

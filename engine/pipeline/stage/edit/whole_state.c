@@ -94,9 +94,8 @@ static bool read_entry(struct reader *in, struct entry *entry)
 int whole_state_add(struct whole_state *w, const struct state_subject *s, struct slice part,
                     struct error *e)
 {
-    struct reader in;
     struct entry entry;
-    reader_init(&in, part.data, part.size);
+    struct reader in = reader_of(part);
     uint64_t hash = reader_u64(&in);
     bool is_last = reader_u8(&in) != 0;
     struct reader entries = in;

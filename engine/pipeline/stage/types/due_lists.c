@@ -29,9 +29,8 @@ void due_lists_deinit(struct due_lists *t)
 
 static int mark_list(struct mill_shuffle *marks, struct slice keys, struct error *e)
 {
-    struct reader in;
     int rc = 0;
-    reader_init(&in, keys.data, keys.size);
+    struct reader in = reader_of(keys);
     while (rc == 0 && reader_left(&in) > 0) {
         struct slice key = reader_string(&in);
         rc = key.size > 0 ? shard_mark(marks, key, e) : item_key_damaged(e);

@@ -25,9 +25,8 @@ static int show_list(const struct state_subject *s, const struct key_state *k,
     struct key_state pages = key_state_in(k, AREA_GROWING);
     OWNED_BUFFER values = {.max = into->value.max};
     struct state_list list = {0};
-    struct reader in;
     uint32_t count = 0;
-    reader_init(&in, k->items[0].value.data, k->items[0].value.size);
+    struct reader in = reader_of(k->items[0].value);
     (void)reader_u64(&in);
     state_list_read(&list, &in);
     bool is_sound = !in.failed && k->items[0].area == AREA_VALUE &&

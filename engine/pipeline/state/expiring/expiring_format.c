@@ -23,7 +23,6 @@ int expiring_note_read(const struct expiring_place *p, struct expiring_note *n, 
     char key[STATE_KEY_HEADER_BYTES];
     OWNED_BUFFER value = {.max = KIB};
     struct error cause = {0};
-    struct reader in;
     *n = (struct expiring_note){0};
     int rc = store_get(p->store, STORE_STATE, note_key(p, key), &value, &cause);
     if (rc != 0) {
@@ -32,7 +31,7 @@ int expiring_note_read(const struct expiring_place *p, struct expiring_note *n, 
     uint64_t *fields[NOTE_FIELDS] = {&n->last_block, &n->closed_ms, &n->last_ms, &n->spread_ms,
                                      &n->life_ms,    &n->entries,   &n->blocks,  &n->bytes,
                                      &n->history,    &n->surplus};
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(buffer_slice(&value));
     for (size_t i = 0; i < NOTE_FIELDS; i++) {
         *fields[i] = reader_u64(&in);
     }
@@ -161,14 +160,13 @@ int expiring_directory_next(struct store_iterator *i, struct expiring_directory 
 {
     struct slice key;
     struct slice value;
-    struct reader in;
     int rc = store_next(i, &key, &value, e);
     if (rc != 1 || key.size != DIRECTORY_KEY_BYTES) {
         return rc != 1 ? rc : expiring_damaged(e);
     }
     d->last_ms = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES);
     d->first.number = bytes_get_u64(key.data + STATE_KEY_HEADER_BYTES + sizeof d->last_ms);
-    reader_init(&in, value.data, value.size);
+    struct reader in = reader_of(value);
     d->first.part = reader_u64(&in);
     d->first_ms = reader_u64(&in);
     d->bytes = reader_u32(&in);

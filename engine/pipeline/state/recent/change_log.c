@@ -243,8 +243,7 @@ struct opening {
 
 static int read_record(struct opening *o, struct slice key, struct slice record, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, record.data, record.size);
+    struct reader in = reader_of(record);
     uint8_t kind = reader_u8(&in);
     if (key.size != KEY_BYTES || kind > RECORD_IS_PACKED) {
         return report_damage(o->store->path, "damaged", e);

@@ -132,8 +132,7 @@ void file_past_describe_known(const struct known_file *known, const struct graph
 
 static int read_details(const struct recorded_block *b, struct wanted *w, struct error *e)
 {
-    struct reader in;
-    reader_init(&in, b->details.data, b->details.size);
+    struct reader in = reader_of(b->details);
     *w = (struct wanted){.b = b, .inode = reader_u64(&in)};
     w->mtime_ns = (int64_t)reader_u64(&in);
     w->head = read_head(&in);
