@@ -23,11 +23,9 @@ static bool is_in_transaction(const struct output *o)
 
 static bool has_rows_to_send(const struct commit *c, uint32_t output)
 {
-    struct rows_reader rows;
+    OWNED_ROWS_READER rows = {0};
     commit_open_rows(c, output, &rows);
-    bool has_rows = rows.row_count > 0 && is_in_transaction(c->job->outputs[output]);
-    rows_reader_close(&rows);
-    return has_rows;
+    return rows.row_count > 0 && is_in_transaction(c->job->outputs[output]);
 }
 
 static bool needs_transaction(const struct commit *c, const struct store_batch *batch)
@@ -60,12 +58,11 @@ static int send_rows(const struct kafka_committer *x, struct commit *c)
     for (uint32_t i = 0; i < c->job->output_count && rc == 0; i++) {
         struct output *o = c->job->outputs[i];
         if (is_in_transaction(o)) {
-            struct rows_reader rows;
+            OWNED_ROWS_READER rows = {0};
             commit_open_rows(c, i, &rows);
             rc = o->ops->send != NULL
                      ? o->ops->send(o, c->record.number, &rows, producer, &c->error)
                      : forwarders_send(x->forwarders, i, &rows, producer, &c->error);
-            rows_reader_close(&rows);
         }
     }
     return rc;

@@ -127,7 +127,7 @@ static int review(struct review *x, struct data_folder *d, struct job_options *o
                   struct slice request, struct error *e)
 {
     struct candidate candidate = {0};
-    struct source_text ran;
+    OWNED_SOURCE_TEXT ran = {0};
     struct trials trials;
     int rc = versions_get(d, 1, &ran, e);
     if (rc != 0) {
@@ -140,7 +140,6 @@ static int review(struct review *x, struct data_folder *d, struct job_options *o
     rc = rc == 0 ? review_stored(x, &trials, d, o, e) : rc;
     candidate_close(&candidate);
     pthread_mutex_destroy(&trials.lock);
-    source_text_deinit(&ran);
     return rc;
 }
 

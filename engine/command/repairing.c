@@ -141,7 +141,7 @@ int repairing_from_lua(lua_State *L)
     lua_getfield(L, 1, "version");
     struct error e = {0};
     struct texts resend = {0};
-    struct source_text version = {0};
+    OWNED_SOURCE_TEXT version = {0};
     if (lua_istable(L, 2)) {
         launch_read_source(L, &version);
     }
@@ -169,7 +169,6 @@ int repairing_from_lua(lua_State *L)
         repair_close(&r);
         comparing_end();
     }
-    source_text_deinit(&version);
     texts_clear(&resend);
     return outcome_push(L, rc, &e);
 }

@@ -64,13 +64,12 @@ static int log_message(lua_State *L)
 static int stored(lua_State *L)
 {
     struct error e = {0};
-    struct source_text text;
+    OWNED_SOURCE_TEXT text = {0};
     const char *data = luaL_checkstring(L, 1);
     if (versions_read_stored(data, (uint32_t)luaL_checkinteger(L, 2), &text, &e) != 0) {
         return outcome_push_failure(L, e.code, &e);
     }
     source_text_push(L, &text);
-    source_text_deinit(&text);
     return 1;
 }
 

@@ -46,12 +46,10 @@ static int find_newest(struct store *store, int64_t *newest_ms, struct error *e)
     *newest_ms = INT64_MIN;
     FOR_EACH_META (m, store, META_WATERMARK, &rc, e) {
         if (m.suffix.size == sizeof(uint16_t)) {
-            struct watermark w;
-            watermark_init(&w, &(struct watermark_options){0});
+            OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
             rc = watermark_decode(&w, m.value, e);
             int64_t ms = w.largest_ms > w.now_ms ? w.largest_ms : w.now_ms;
             *newest_ms = ms > *newest_ms ? ms : *newest_ms;
-            watermark_deinit(&w);
         }
     }
     return rc;

@@ -73,7 +73,7 @@ static int check_name(const struct forked *f, struct error *e)
 
 int forked_load_new_script(struct forked *f, struct error *e)
 {
-    struct source_text given = {.path = NULL};
+    OWNED_SOURCE_TEXT given = {.path = NULL};
     int rc = collect_known(f, e);
     rc = rc == 0 && f->start.text.size > 0 ? source_text_decode(f->start.text, &given, e) : rc;
     struct forked_loading how = {
@@ -84,7 +84,6 @@ int forked_load_new_script(struct forked *f, struct error *e)
         .has_consent = f->start.has_consent,
     };
     rc = rc == 0 ? forked_script_load(&f->next, &how, e) : rc;
-    source_text_deinit(&given);
     return rc == 0 && f->start.keeps_past ? check_name(f, e) : rc;
 }
 

@@ -160,7 +160,7 @@ static int send_output(struct forked_out *out, struct commit *c, uint32_t output
         head.kind = output == g->dead_letters ? FORK_FAILED : FORK_LATE;
     }
     OWNED_BUFFER held = {.max = WIRE_BYTES_MAX};
-    struct rows_reader reader;
+    OWNED_ROWS_READER reader = {0};
     struct slice bytes;
     commit_open_rows(c, output, &reader);
     int rc = 0;
@@ -172,7 +172,6 @@ static int send_output(struct forked_out *out, struct commit *c, uint32_t output
             rc = send_whole(out, c, head, &held, e);
         }
     }
-    rows_reader_close(&reader);
     return rc == 0 && held.size > 0 ? send_whole(out, c, head, &held, e) : rc;
 }
 

@@ -660,7 +660,7 @@ static int push_arguments(struct reload *x, struct error *e)
     struct slice request = {x->request.data, x->request.size};
     double stored = pack_find_number(request, "stored", (double)NAN);
     bool is_number = stored >= 0 && stored <= UINT32_MAX;
-    struct source_text text;
+    OWNED_SOURCE_TEXT text = {0};
     if (values_push_msgpack(L, request, NULL) != 0) {
         return error_set(e, MILL_EINVAL, "the request is not a map");
     }
@@ -680,7 +680,6 @@ static int push_arguments(struct reload *x, struct error *e)
             text.path = memory_text(x->options.source->path);
         }
         source_text_push(L, &text);
-        source_text_deinit(&text);
     }
     return rc;
 }

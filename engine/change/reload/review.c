@@ -60,11 +60,10 @@ int review_judge(const struct review *x, const struct job *job, struct error *e)
 static void sample_stored(struct review *x, struct trials *all, const struct job *job)
 {
     OWNED_BUFFER recent = {.max = RECENT_FILE_BYTES_MAX};
-    struct source_text ran;
+    OWNED_SOURCE_TEXT ran = {0};
     if (versions_read(job->data->store, 0, &ran, NULL) == 0) {
         recent_file_read(job->data, &recent);
         sample_run(all, job, &ran, buffer_slice(&recent), &x->decided);
-        source_text_deinit(&ran);
     }
 }
 

@@ -81,7 +81,7 @@ static int run_side(struct trials *all, struct side *s, const struct job_options
                     struct slice recent)
 {
     const struct identity_set *numbered = s->is_new ? &s->job->identities : &s->job->changes.before;
-    struct identity_set own;
+    OWNED_IDENTITIES own = {0};
     struct slice records[LIMIT_SOURCES_MAX] = {{NULL, 0}};
     struct error e;
     int rc = identity_set_of_graph(options->graph, &own, &e);
@@ -90,7 +90,6 @@ static int run_side(struct trials *all, struct side *s, const struct job_options
         const struct identity *source = identity_named(numbered, IDENTITY_SOURCE, name);
         records[i] = recent_file_find(recent, source == NULL ? 0 : source->number);
     }
-    identity_set_deinit(&own);
     struct trial_inspector inspector = {.inspect = inspect, .context = s};
     int64_t batch_ms = s->job->graph->options.batch_ms;
     return rc == 0 ? trial_run_empty(all, options, records, batch_ms, &inspector, &e) : rc;

@@ -61,24 +61,20 @@ static int deliver_all(const struct share *share, const struct data_folder *data
 static int release_folder(const struct data_folder *data, const char *folder, uint64_t writer,
                           struct store_batch *batch, struct error *e)
 {
-    struct target t;
     struct adoption adoption;
-    target_init(&t, &data->disk, folder, data->store_id);
+    OWNED_TARGET t = target_of(&data->disk, folder, data->store_id);
     target_note_into(&t, batch);
     int rc = adoption_load(&adoption, data->store, folder, true, e);
     t.adoption = &adoption;
     if (rc == 0 && writer != 0) {
-        struct target cluster;
-        target_init(&cluster, &data->disk, folder, writer);
+        OWNED_TARGET cluster = target_of(&data->disk, folder, writer);
         (void)adoption_takes(&adoption, cluster.store8);
-        target_deinit(&cluster);
         rc = target_find_others(&t, e);
     }
     if (adoption.is_changed) {
         adoption_put(&adoption, folder, batch);
     }
     buffer_deinit(&adoption.stores);
-    target_deinit(&t);
     return rc;
 }
 

@@ -88,11 +88,9 @@ static int spread_watermarks(const struct job *job, struct store_batch *notes, s
     kafka_exchange_init_watermarks(&x, job, SHARDS_ALL);
     int rc = 0;
     for (uint32_t i = 0; i < job->graph->event_count && rc == 0; i++) {
-        struct watermark w;
-        watermark_init(&w, &(struct watermark_options){0});
+        OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
         rc = watermark_load(&w, job->data->store, number_of(job, IDENTITY_EVENT, i), e);
         watermark_exchange_spread(&x, i, &w);
-        watermark_deinit(&w);
     }
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         kafka_exchange_put_note(&x, shard, 0, notes);
@@ -144,15 +142,13 @@ static int join_watermarks(const struct job *job, struct store_batch *batch, str
     int rc = load_watermarks(job, &x, e);
     for (uint32_t i = 0; i < job->graph->event_count && rc == 0; i++) {
         OWNED_BUFFER value = {.max = KIB};
-        struct watermark w;
-        watermark_init(&w, &(struct watermark_options){0});
+        OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
         if (!watermark_exchange_join(&x, i, &w) || watermark_encode(&w, &value) != 0) {
             rc = error_set(e, MILL_ECORRUPT, "the shards differ in their watermarks");
         } else {
             meta_put(batch, store_key_watermark(number_of(job, IDENTITY_EVENT, i)),
                      buffer_slice(&value));
         }
-        watermark_deinit(&w);
     }
     watermark_exchange_deinit(&x);
     return rc;

@@ -170,11 +170,10 @@ static int node_of(lua_State *L)
     const struct graph *g = &launch_check(L, 2)->graph;
     const char *name = luaL_checkstring(L, 3);
     struct error e = {0};
-    struct identity_set set = {.count = 0};
+    OWNED_IDENTITIES set = {.count = 0};
     const struct identity *member =
         identity_set_of_graph(g, &set, &e) == 0 ? identity_named(&set, IDENTITY_STATE, name) : NULL;
     uint32_t id = member != NULL ? g->stages[member->index].operator_id : 0;
-    identity_set_deinit(&set);
     lua_pushnumber(L, id);
     return id != 0;
 }
@@ -182,7 +181,7 @@ static int node_of(lua_State *L)
 static void copy_rows(void *context, const struct driver *d)
 {
     struct reading *r = context;
-    struct rows_reader reader;
+    OWNED_ROWS_READER reader = {0};
     struct slice bytes;
     int rc = 0;
     commit_open_rows(&d->commit, r->output, &reader);
@@ -190,7 +189,6 @@ static void copy_rows(void *context, const struct driver *d)
            (rc = rows_reader_bytes(&reader, &bytes, &r->of_rows)) == 1) {
         rc = row_file_add(&r->file, bytes, &r->of_rows);
     }
-    rows_reader_close(&reader);
     r->of_rows.code = rc;
 }
 

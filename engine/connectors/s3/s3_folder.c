@@ -266,7 +266,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     s.folder->mark.is_behind = is_behind(r, p->manifest);
     s.is_resumed = mark_equals(&r->mark, &s.begun);
     note_begun(s.folder, &s.begun, 0);
-    target_init(&s.names, s.disk, r->base.graph->target, p->env->store_id);
+    s.names = target_of(s.disk, r->base.graph->target, p->env->store_id);
     int rc = spool_convert(p, &s.sink, e);
     target_deinit(&s.names);
     memory_free(s.key);

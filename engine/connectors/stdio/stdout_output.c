@@ -80,10 +80,9 @@ static int prepare_print(struct output *o, const struct output_epoch *epoch,
     int rc = print_render(rows, count, epoch->time_ms, &text, e);
     if (rc == 0) {
         struct mill_rows *only = &text;
-        struct rows_reader printed;
+        OWNED_ROWS_READER printed = {0};
         rows_reader_open(&printed, &only, 1);
         rc = outbox_prepare(o, &m, &printed, manifest, e);
-        rows_reader_close(&printed);
     }
     rows_deinit(&text);
     return rc;

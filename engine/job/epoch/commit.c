@@ -152,7 +152,7 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
     struct output_epoch of = {epoch->number,        epoch->time_ms,      epoch->clock_ms,
                               epoch_is_last(epoch), epoch->is_time_used, &c->misfits.sink};
     struct buffer *manifest = &c->manifests[output];
-    struct rows_reader reader;
+    OWNED_ROWS_READER reader = {0};
     commit_open_rows(c, output, &reader);
     if (output == c->job->graph->dead_letters) { /* it comes after the script's outputs */
         rows_reader_append(&reader, &c->misfits.letters);
@@ -167,7 +167,6 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
     } else if (c->job->graph->outputs[output].operator_id != 0) { /* not the engine's own */
         c->totals.rows += reader.row_count;
     }
-    rows_reader_close(&reader);
     return rc;
 }
 

@@ -164,7 +164,7 @@ int edit_batch_repeat(struct data_folder *data, struct driver *d, const struct p
 {
     OWNED_BUFFER text = {.max = STATE_EDIT_BYTES_MAX};
     struct slice section = past_find(b, PAST_EDIT, 0);
-    struct identity_set recorded = {.count = 0};
+    OWNED_IDENTITIES recorded = {.count = 0};
     struct reader in = reader_of(section);
     uint64_t blob = reader_u64(&in);
     struct state_edit edit = {.operator_name = reader_string(&in), .recorded = &recorded};
@@ -172,7 +172,5 @@ int edit_batch_repeat(struct data_folder *data, struct driver *d, const struct p
     rc = rc == 0 ? blob_read(blobs, blob, &text, e) : rc;
     edit.text = buffer_slice(&text);
     struct epoch_last at = {.time_ms = b->time_ms, .clock_ms = b->clock_ms};
-    rc = rc == 0 ? commit_at(data, d, &edit, at, result, e) : rc;
-    identity_set_deinit(&recorded);
-    return rc;
+    return rc == 0 ? commit_at(data, d, &edit, at, result, e) : rc;
 }

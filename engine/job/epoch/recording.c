@@ -54,7 +54,7 @@ static void save_memory(const void *context, struct buffer *into)
     r->silence->saves_idle = true; /* as a fork does that begins here: read_mark */
     save_outages(&t->outages, into);
     for (uint32_t i = 0; i < t->count; i++) {
-        struct watermark w = {.partitions = NULL};
+        OWNED_WATERMARK w = {.partitions = NULL};
         watermark_follow(&w, &t->marks[i]); /* without what an abandoned epoch has brought */
         OWNED_BUFFER mark = {.max = MARK_BYTES_MAX};
         int rc = watermark_encode(&w, &mark);
@@ -68,7 +68,6 @@ static void save_memory(const void *context, struct buffer *into)
             rc = rc == 0 ? bytes_add_u64(into, w.partitions[k].partition) : rc;
             rc = rc == 0 ? buffer_append(into, bytes, sizeof bytes) : rc;
         }
-        watermark_deinit(&w);
     }
 }
 
@@ -101,15 +100,13 @@ int recording_restore(struct recording *r, struct slice memory, struct error *e)
             rc = absences_decode(&t->outages.now, reader_string(&in), e);
             continue;
         }
-        struct watermark w;
-        watermark_init(&w, &(struct watermark_options){0});
+        OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
         rc = read_mark(&in, &w, e);
         for (uint32_t i = 0; i < t->count && rc == 0; i++) {
             if (t->numbers[i] == number) {
                 watermark_follow(&t->marks[i], &w);
             }
         }
-        watermark_deinit(&w);
     }
     return rc;
 }
@@ -151,11 +148,9 @@ void recording_end_input(struct recording *r, int64_t elapsed_ms, bool closes_al
 
 struct past_rows recording_rows(const struct recording *r, uint32_t output)
 {
-    struct rows_reader reader;
+    OWNED_ROWS_READER reader = {0};
     results_open_rows(r->results, output, &reader);
-    struct past_rows rows = {reader.row_count, reader.hash};
-    rows_reader_close(&reader);
-    return rows;
+    return (struct past_rows){reader.row_count, reader.hash};
 }
 
 static void add_script(struct recording *r, struct past_batch *b)

@@ -76,11 +76,9 @@ static int load_gone(struct times *t, struct error *e)
     int rc = 0;
     FOR_EACH_META (m, t->job->data->store, META_WATERMARK, &rc, e) {
         if (m.suffix.size == sizeof(uint16_t) && !is_in_script(t, bytes_get_u16(m.suffix.data))) {
-            struct watermark w;
-            watermark_init(&w, &(struct watermark_options){0});
+            OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
             rc = watermark_decode(&w, m.value, e);
             t->gone_ms = w.largest_ms > t->gone_ms ? w.largest_ms : t->gone_ms;
-            watermark_deinit(&w);
         }
     }
     return rc;
@@ -97,7 +95,7 @@ int times_open(struct times *t, const struct job *job, struct error *e)
         struct watermark_options options = {event->max_delay_ms, event->idle_ms,
                                             job_is_bounded(job), event->max_jump_ms,
                                             job->options.keep_open};
-        watermark_init(&t->marks[i], &options);
+        t->marks[i] = watermark_with(options);
         t->numbers[i] = identity_find(&job->identities, IDENTITY_EVENT, i)->number;
         t->count++;
         rc = load_partitions(t, i, e);
@@ -181,7 +179,7 @@ int times_reassign(struct times *t, struct exchange *x, struct error *e)
         struct watermark_options options = t->marks[i].options;
         int64_t clock_ms = t->marks[i].basis.clock_ms; /* the shards do not store clock_ms */
         watermark_deinit(&t->marks[i]);
-        watermark_init(&t->marks[i], &options);
+        t->marks[i] = watermark_with(options);
         t->marks[i].basis.clock_ms = clock_ms;
         rc = x->ops->load_times(x, i, &t->marks[i], e);
         rc = rc == 0 && clock_ms == WATERMARK_NONE ? load_clock(t, i, e) : rc;

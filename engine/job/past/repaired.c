@@ -106,13 +106,11 @@ static int replace_part_files(const struct data_folder *d, const char *name, uin
 {
     OWNED char *from = text_format("%s/" STORE_SWAP_FOLDER "/%s", d->path, name);
     OWNED char *to = text_path(d->path, name);
-    struct target target;
-    target_init(&target, &d->disk, to, d->store_id);
+    OWNED_TARGET target = target_of(&d->disk, to, d->store_id);
     int rc = 0;
     FOR_EACH_FILE (file, &d->disk, to, &rc, e) {
         rc = remove_part_file(&target, file.name, first, e);
     }
-    target_deinit(&target);
     if (rc == MILL_ENOENT) { /* the script keeps no late records */
         return 0;
     }

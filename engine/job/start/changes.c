@@ -224,13 +224,12 @@ static void describe_lost(const char *option, const struct named_texts *before,
 static void describe_lost_values(const struct job *job, struct buffer *into)
 {
     const struct job_options *o = &job->options;
-    struct source_text newest;
+    OWNED_SOURCE_TEXT newest = {0};
     if (job->changes.has_values && job_publishes(job) && o->share == NULL &&
         versions_has_reloaded_values(job->data->store) &&
         versions_read(job->data->store, 0, &newest, NULL) == 0) {
         describe_lost("--set", &newest.args, &o->source->args, into);
         describe_lost("--option", &newest.overrides, &o->source->overrides, into);
-        source_text_deinit(&newest);
     }
 }
 
@@ -239,16 +238,14 @@ static void describe_lost_values(const struct job *job, struct buffer *into)
 static void describe_other_file(const struct job *job, struct buffer *into)
 {
     const struct job_options *o = &job->options;
-    struct source_text newest;
+    OWNED_SOURCE_TEXT newest = {0};
     if (job->changes.is_new_text && o->shuns_withdrawn && !job->changes.is_adopted &&
-        versions_read(job->data->store, 0, &newest, NULL) == 0) {
-        if (!script_link_leads_to(o->source, newest.path)) {
-            ADD_LINE(into,
-                     "this start changes the script: %s ran last, and %s differs from it. "
-                     "`tidemill undo` goes back",
-                     newest.path, o->source->path);
-        }
-        source_text_deinit(&newest);
+        versions_read(job->data->store, 0, &newest, NULL) == 0 &&
+        !script_link_leads_to(o->source, newest.path)) {
+        ADD_LINE(into,
+                 "this start changes the script: %s ran last, and %s differs from it. "
+                 "`tidemill undo` goes back",
+                 newest.path, o->source->path);
     }
 }
 

@@ -103,7 +103,7 @@ static int compare_script(struct job *job, struct error *e)
 {
     const struct source_text *source = job->options.source;
     struct job_changes *changes = &job->changes;
-    struct source_text newest;
+    OWNED_SOURCE_TEXT newest = {0};
     changes->has_script = true;
     int rc = versions_read(job->data->store, 0, &newest, e);
     if (rc != 0) {
@@ -121,7 +121,6 @@ static int compare_script(struct job *job, struct error *e)
     changes->is_new_text = source_text_hash(&newest) != job->script_hash;
     changes->has_script = changes->is_new_text || has_moved;
     changes->has_values = !source_text_has_values_of(&newest, source) || link == SCRIPT_LINK_NEW;
-    source_text_deinit(&newest);
     return rc;
 }
 
@@ -515,7 +514,7 @@ int compare_with_store(struct job *job, struct error *e)
 
 int compare_again(struct job *job, struct error *e)
 {
-    struct identity_set before = job->changes.before;
+    OWNED_IDENTITIES before = job->changes.before;
     bool is_first = job->identities.count == 0;
     bool was_compared = !is_first && job->options.basis.catalog == NULL;
     job->changes = (struct job_changes){.is_start = is_first && job_reports(job)};
@@ -523,10 +522,9 @@ int compare_again(struct job *job, struct error *e)
     bool has_other_stages = rc == 0 && meanings_apply(job) && !is_first;
     if (has_other_stages ||
         (rc == 0 && was_compared && !same_graph(&before, &job->changes.before))) {
-        rc = error_set(e, MILL_EREFUSED,
-                       "the job has committed other operators since the script was compared with "
-                       "them; try again");
+        return error_set(e, MILL_EREFUSED,
+                         "the job has committed other operators since the script was compared with "
+                         "them; try again");
     }
-    identity_set_deinit(&before);
     return rc;
 }

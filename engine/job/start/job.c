@@ -96,7 +96,7 @@ static int put_graph(const struct job *job, struct store_batch *batch)
 static int put_withdrawn(const struct job *job, struct store_batch *batch, struct error *e)
 {
     const struct job_options *o = &job->options;
-    struct source_text newest;
+    OWNED_SOURCE_TEXT newest = {0};
     int rc = versions_read(job->data->store, 0, &newest, e);
     if (rc != 0) {
         return rc == MILL_ENOENT ? 0 : rc;
@@ -107,7 +107,6 @@ static int put_withdrawn(const struct job *job, struct store_batch *batch, struc
         .goes_back = o->goes_back,
         .since = o->withdrawn_since != 0 ? o->withdrawn_since : newest.first_epoch,
     };
-    source_text_deinit(&newest);
     return withdrawn_commit_into(job->data->store, batch, change, o->source, e);
 }
 

@@ -5,8 +5,6 @@
 #include "base/text.h"
 #include "pipeline/flow/identity_match.h"
 
-#define OWNED_SET __attribute__((cleanup(identity_set_deinit))) struct identity_set
-
 static bool same(const char *a, const char *b)
 {
     return strcmp(a, b) == 0;
@@ -72,7 +70,7 @@ static void number_derived(struct job *job, struct identity *derived)
 static int match_as_recorded(struct job *job, const struct identity_set *known, struct error *e)
 {
     struct identity_set *set = &job->identities;
-    OWNED_SET recorded = {.count = 0};
+    OWNED_IDENTITIES recorded = {.count = 0};
     int rc = 0;
     copy_set(known, &recorded);
     uint32_t count = set->count;
@@ -111,7 +109,7 @@ static int match_as_recorded(struct job *job, const struct identity_set *known, 
 
 static void add_later_members(const struct job *job, struct identity_set *old)
 {
-    OWNED_SET known = {.count = 0};
+    OWNED_IDENTITIES known = {.count = 0};
     copy_set(job->options.known, &known);
     for (uint32_t k = 0; k < known.count; k++) {
         struct identity *i = &known.items[k];
@@ -176,7 +174,7 @@ static int check_sources(const struct job *job, struct error *e)
 
 static int match_new(struct job *job, struct error *e)
 {
-    OWNED_SET old = {.count = 0};
+    OWNED_IDENTITIES old = {.count = 0};
     copy_set(&job->changes.before, &old);
     add_later_members(job, &old);
     follow_names(job, &old);

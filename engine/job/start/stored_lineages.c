@@ -73,13 +73,11 @@ static enum last_script recall_last(const struct job *job, struct recalled *r)
     if (catalog != NULL) {
         return recall(job, &catalog->script, r);
     }
-    struct source_text newest;
+    OWNED_SOURCE_TEXT newest = {0};
     if (versions_read(job->data->store, 0, &newest, NULL) != 0) {
         return LAST_IS_UNKNOWN;
     }
-    enum last_script last = recall(job, &newest, r);
-    source_text_deinit(&newest);
-    return last;
+    return recall(job, &newest, r);
 }
 
 static bool is_of_other_version(const struct identity_set *set)
@@ -165,11 +163,10 @@ void stored_lineages_inherit(struct job *job)
         mark_ledgers(job, &job->options.basis.catalog->members);
         return;
     }
-    struct identity_set stored; /* changes.before may have recalled lineages by now */
+    OWNED_IDENTITIES stored = {0}; /* changes.before may have recalled lineages by now */
     if (state_view_identities(job->data->store, &stored, NULL) == 0 && stored.count > 0) {
         mark_ledgers(job, &stored);
     }
-    identity_set_deinit(&stored);
 }
 
 int stored_lineages_put_notes(const struct job *job, struct store_batch *batch, struct error *e)

@@ -7,15 +7,13 @@ static struct stored_times read_event(const struct job *job, const struct graph_
                                       uint32_t event)
 {
     uint16_t number = identity_find(&job->identities, IDENTITY_EVENT, event)->number;
-    struct watermark w;
-    watermark_init(&w, &(struct watermark_options){0});
+    OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
     (void)watermark_load(&w, job->data->store, number, NULL);
     int64_t closed_ms = s->correct_ms > 0  ? w.earned_ms
                         : s->ignores_clock ? watermark_without_clock(&w, w.earned_ms)
                                            : w.now_ms;
     int64_t delay_ms = s->behind_ms + s->correct_ms;
     int64_t latest_ms = w.basis.believed.time_ms > 0 ? w.basis.believed.time_ms : w.largest_ms;
-    watermark_deinit(&w);
     return (struct stored_times){closed_ms > delay_ms ? closed_ms - delay_ms : 0,
                                  latest_ms > 0 ? latest_ms : 0};
 }

@@ -33,9 +33,8 @@ int versions_read(struct store *store, uint8_t slot, struct source_text *text, s
 
 int versions_find(struct store *store, uint64_t hash, uint8_t *slot, struct error *e)
 {
-    bool is_found = false;
     for (*slot = 0; *slot < VERSIONS_KEPT; (*slot)++) {
-        struct source_text text;
+        OWNED_SOURCE_TEXT text = {0};
         int rc = versions_read(store, *slot, &text, e);
         if (rc == MILL_ENOENT) {
             break;
@@ -43,9 +42,7 @@ int versions_find(struct store *store, uint64_t hash, uint8_t *slot, struct erro
         if (rc != 0) {
             return rc;
         }
-        is_found = source_text_hash(&text) == hash;
-        source_text_deinit(&text);
-        if (is_found) {
+        if (source_text_hash(&text) == hash) {
             return 0;
         }
     }
@@ -85,7 +82,7 @@ int versions_commit_into(struct store *store, struct store_batch *batch,
     int rc = versions_find(store, source_text_hash(text), &slot, e);
     entry.first_epoch = epoch;
     if (rc == 0 && slot == 0) { /* the same text, with another path or other values */
-        struct source_text newest;
+        OWNED_SOURCE_TEXT newest = {0};
         rc = versions_read(store, 0, &newest, e);
         if (rc == 0) {
             entry.time_ms = newest.time_ms;
@@ -94,7 +91,6 @@ int versions_commit_into(struct store *store, struct store_batch *batch,
             if (!newest.lacks_values && !source_text_has_values_of(&newest, text)) {
                 rc = version_put(batch, meta_key(META_VALUES_BEFORE), &newest, e);
             }
-            source_text_deinit(&newest);
         }
     } else {
         versions_forget_values(batch);
@@ -107,7 +103,7 @@ int versions_commit_into(struct store *store, struct store_batch *batch,
 int versions_note_origin(struct store *store, struct store_batch *batch,
                          const struct source_text *text, bool is_reloaded, struct error *e)
 {
-    struct source_text newest;
+    OWNED_SOURCE_TEXT newest = {0};
     int rc = versions_read(store, 0, &newest, e);
     if (rc != 0) {
         return rc == MILL_ENOENT ? 0 : rc;
@@ -118,7 +114,6 @@ int versions_note_origin(struct store *store, struct store_batch *batch,
     } else if (differs) {
         meta_remove(batch, meta_key(META_VALUES_RELOADED));
     }
-    source_text_deinit(&newest);
     return 0;
 }
 

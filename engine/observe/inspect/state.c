@@ -169,7 +169,7 @@ int inspect_state(const struct job *job, uint32_t shards, struct slice request, 
 int inspect_state_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                          struct error *e)
 {
-    struct identity_set members;
+    OWNED_IDENTITIES members = {0};
     if (state_view_is_of_cluster(d->store)) {
         return error_set(e, MILL_ENOENT,
                          "no job runs in %s, and its copy of the cluster's state may be old; "
@@ -177,7 +177,5 @@ int inspect_state_stored(const struct data_folder *d, struct slice request, stru
                          d->path);
     }
     int rc = state_subject_identities(d->store, &members, e);
-    rc = rc == 0 ? answer(d->store, &members, SHARDS_ALL, request, into, e) : rc;
-    identity_set_deinit(&members);
-    return rc;
+    return rc == 0 ? answer(d->store, &members, SHARDS_ALL, request, into, e) : rc;
 }

@@ -234,7 +234,7 @@ static int answer_running(const struct job *job, uint32_t shards, struct slice r
 static int answer_stored(const struct data_folder *d, struct slice request, struct buffer *into,
                          struct error *e)
 {
-    struct identity_set set = {.count = 0};
+    OWNED_IDENTITIES set = {.count = 0};
     struct query q = query_of_request(request);
     q.store = d->store;
     q.identities = &set;
@@ -243,9 +243,7 @@ static int answer_stored(const struct data_folder *d, struct slice request, stru
     if (rc == 0 && state_view_is_of_cluster(d->store)) {
         q.store = NULL;
     }
-    rc = rc == 0 ? pack_all(&q, into, e) : rc;
-    identity_set_deinit(&set);
-    return rc;
+    return rc == 0 ? pack_all(&q, into, e) : rc;
 }
 
 /* --- the answers of several instances --- */

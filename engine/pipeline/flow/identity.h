@@ -125,6 +125,8 @@ void identity_take_former(struct identity *state);
  */
 int identity_set_of_graph(const struct graph *g, struct identity_set *set, struct error *e);
 void identity_set_deinit(struct identity_set *set);
+/** A local set that is freed at the end of its block. */
+#define OWNED_IDENTITIES __attribute__((cleanup(identity_set_deinit))) struct identity_set
 
 /** Appends a zeroed member and returns it. Earlier members may move in memory. */
 struct identity *identity_set_add(struct identity_set *set);

@@ -111,6 +111,8 @@ void rows_reader_restart(struct rows_reader *r, const struct rows_gap *gaps, uin
 /** Give some bytes before the first row. @param head  borrowed */
 void rows_reader_prepend(struct rows_reader *r, struct slice head);
 void rows_reader_close(struct rows_reader *r);
+/** A local reader that is closed at the end of its block. */
+#define OWNED_ROWS_READER __attribute__((cleanup(rows_reader_close))) struct rows_reader
 /**
  * Returns the next bytes of the sequence, at most 256 KiB; rows may be cut anywhere. It cannot read
  * rows that an outlet took.

@@ -28,16 +28,17 @@ static struct watermark_times no_times(void)
                                     .jump = JUMP_EMPTY};
 }
 
-void watermark_init(struct watermark *w, const struct watermark_options *options)
+struct watermark watermark_with(struct watermark_options options)
 {
-    *w = (struct watermark){
-        .options = *options,
+    struct watermark w = {
+        .options = options,
         .now_ms = WATERMARK_NONE,
         .earned_ms = WATERMARK_NONE,
         .largest_ms = WATERMARK_NONE,
         .basis = no_basis(),
     };
-    watermark_begin(w, WATERMARK_END, 0);
+    watermark_begin(&w, WATERMARK_END, 0);
+    return w;
 }
 
 void watermark_deinit(struct watermark *w)

@@ -208,8 +208,10 @@ static inline bool watermark_is_unheard(const struct watermark_partition *p)
     return p->was_found && partition_has_more(p->progress) && !p->was_read;
 }
 
-void watermark_init(struct watermark *w, const struct watermark_options *options);
+struct watermark watermark_with(struct watermark_options options);
 void watermark_deinit(struct watermark *w);
+/** A local watermark that is freed at the end of its block. */
+#define OWNED_WATERMARK __attribute__((cleanup(watermark_deinit))) struct watermark
 
 /** Find a partition, or add it. */
 struct watermark_partition *watermark_find(struct watermark *w, uint16_t source,

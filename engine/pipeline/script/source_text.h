@@ -54,6 +54,8 @@ void source_text_init(struct source_text *s, const char *path, const char *canon
 /** Copy what source_text_encode keeps. @param s  out: initialised */
 void source_text_copy(struct source_text *s, const struct source_text *of);
 void source_text_deinit(struct source_text *s);
+/** A local text that is freed at the end of its block. */
+#define OWNED_SOURCE_TEXT __attribute__((cleanup(source_text_deinit))) struct source_text
 void named_texts_add(struct named_texts *list, const char *name, const char *path,
                      struct slice text);
 

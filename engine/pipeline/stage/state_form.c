@@ -88,12 +88,10 @@ int state_subject_identities(struct store *store, struct identity_set *set, stru
 static int lower_watermark(struct state_subject *s, uint16_t event, bool ignores_clock,
                            struct error *e)
 {
-    struct watermark w;
-    watermark_init(&w, &(struct watermark_options){0});
+    OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
     int rc = watermark_load(&w, s->store, event, e);
     int64_t ms = ignores_clock ? watermark_without_clock(&w, w.earned_ms) : w.now_ms;
     s->watermark_ms = ms < s->watermark_ms ? ms : s->watermark_ms;
-    watermark_deinit(&w);
     return rc;
 }
 
@@ -115,7 +113,7 @@ static struct identity_times guess_times(const struct identity_set *set, uint16_
 
 static int find_watermark(struct state_subject *s, struct identity_times times, struct error *e)
 {
-    struct identity_set set;
+    OWNED_IDENTITIES set = {0};
     int rc = state_subject_identities(s->store, &set, e);
     times = times.events != 0 ? times : guess_times(&set, s->number);
     s->watermark_ms = WATERMARK_END;
@@ -129,7 +127,6 @@ static int find_watermark(struct state_subject *s, struct identity_times times, 
     }
     bool is_known = s->watermark_ms != WATERMARK_END && s->watermark_ms >= times.behind_ms;
     s->watermark_ms = is_known ? s->watermark_ms - times.behind_ms : WATERMARK_NONE;
-    identity_set_deinit(&set);
     return rc;
 }
 

@@ -53,11 +53,8 @@ static char *find_hidden(const struct reading *r, struct slice folder, const cha
                      name);
         return NULL;
     }
-    struct target t;
-    target_init(&t, &disk_real, found, r->env.store_id);
-    char *path = target_hidden_path(&t, name);
-    target_deinit(&t);
-    return path;
+    OWNED_TARGET t = target_of(&disk_real, found, r->env.store_id);
+    return target_hidden_path(&t, name);
 }
 
 static void report_rows(const struct reading *r, const struct manifest *m, const char *path, int rc)
@@ -186,13 +183,12 @@ static int read_log(const struct reading *r, const struct identity *source, stru
 
 static int read_logs(const struct reading *r, struct error *e)
 {
-    struct identity_set set;
+    OWNED_IDENTITIES set = {0};
     int rc = state_view_identities(r->env.store, &set, e);
     for (uint32_t i = 0; i < set.count && rc == 0; i++) {
         const struct identity *member = &set.items[i];
         rc = member->category == IDENTITY_SOURCE && member->is_present ? read_log(r, member, e) : 0;
     }
-    identity_set_deinit(&set);
     return rc;
 }
 
@@ -200,15 +196,13 @@ static int read_logs(const struct reading *r, struct error *e)
 
 static void check_mark(const struct reading *r, const char *name)
 {
-    struct target t;
     OWNED char *folder = text_path(r->c->path, name);
-    target_init(&t, &disk_real, folder, r->env.store_id);
+    OWNED_TARGET t = target_of(&disk_real, folder, r->env.store_id);
     OWNED char *path = target_hidden_path(&t, STORE_FILE);
     if (target_check(&t, NULL) != 0) {
         findings_add(r->c->findings, FOUND_LETTERS_MARK, name_of(r->c, path),
                      "it is missing, or does not have the id of the store");
     }
-    target_deinit(&t);
 }
 
 static bool is_claimed(struct store *store, const char *folder)

@@ -189,11 +189,8 @@ static int read_meta(const struct data_folder *d, struct error *e)
     rc = rc == 0 ? find_lost_batches(d, repaired.batch, e) : rc;
     rc = rc == 0 ? batch_ids_open(ids, d->store, d->last.number, 1, e) : rc;
     for (uint8_t slot = 0; slot < VERSIONS_KEPT && rc == 0; slot++) {
-        struct source_text text;
+        OWNED_SOURCE_TEXT text = {0};
         rc = versions_read(d->store, slot, &text, e);
-        if (rc == 0) {
-            source_text_deinit(&text);
-        }
     }
     return rc == MILL_ENOENT ? 0 : rc;
 }
@@ -220,13 +217,12 @@ static int read_state(struct checkup *c, struct store *store, const struct ident
 
 static int read_states(struct checkup *c, struct store *store, struct error *e)
 {
-    struct identity_set set;
+    OWNED_IDENTITIES set = {0};
     int rc = state_view_identities(store, &set, e);
     progress_begin(c->progress, "decoding the state", 0);
     for (uint32_t i = 0; i < set.count && rc == 0; i++) {
         rc = state_view_has(&set.items[i]) ? read_state(c, store, &set.items[i], e) : 0;
     }
-    identity_set_deinit(&set);
     return rc;
 }
 

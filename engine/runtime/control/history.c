@@ -91,7 +91,7 @@ static int add_list(const struct data_folder *d, const struct withdrawn *w, stru
                     struct error *e)
 {
     struct source_text text;
-    struct source_text before;
+    OWNED_SOURCE_TEXT before = {0};
     size_t begin = into->size;
     int rc = versions_read_values_before(d->store, &before, e);
     if (rc != 0 && rc != MILL_ENOENT) {
@@ -104,9 +104,6 @@ static int add_list(const struct data_folder *d, const struct withdrawn *w, stru
         source_text_deinit(&text);
     }
     counted_list(into, begin);
-    if (has_before) {
-        source_text_deinit(&before);
-    }
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
@@ -114,7 +111,7 @@ int history_answer(const struct data_folder *d, struct slice request, struct buf
                    struct error *e)
 {
     double number = pack_find_number(request, "number", 0);
-    struct source_text text;
+    OWNED_SOURCE_TEXT text = {0};
     if (d->store == NULL) {
         return error_set(e, MILL_ENOSPC,
                          "the data directory in %s is closed until the disk has room", d->path);
@@ -130,7 +127,6 @@ int history_answer(const struct data_folder *d, struct slice request, struct buf
     rc = versions_get(d, (uint32_t)number, &text, e);
     if (rc == 0) {
         add_version(into, &text, (uint32_t)number, true, &w, NULL);
-        source_text_deinit(&text);
     }
     return rc;
 }

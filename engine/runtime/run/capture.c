@@ -24,10 +24,9 @@ static void give_sorted(const struct capture *x, struct rows_reader *reader, con
     struct mill_rows *only = &text;
     rows_init(&text, ROWS_LINES, spill, LIMIT_COLLECT_BYTES);
     if (print_all(reader, &text, NULL) == 0) {
-        struct rows_reader printed;
+        OWNED_ROWS_READER printed = {0};
         rows_reader_open(&printed, &only, 1);
         give(x, &printed);
-        rows_reader_close(&printed);
     }
     rows_deinit(&text);
 }
@@ -37,13 +36,12 @@ void capture_rows(const struct commit *c, capture_fn fn, void *context)
     struct capture x = {fn, context, 0};
     const struct graph *g = c->job->graph;
     for (; x.output < g->output_count; x.output++) {
-        struct rows_reader reader;
+        OWNED_ROWS_READER reader = {0};
         commit_open_rows(c, x.output, &reader);
         if (output_ops_of(&g->outputs[x.output])->framing == ROWS_KEYED) {
             give_sorted(&x, &reader, c->job->data->spill);
         } else {
             give(&x, &reader);
         }
-        rows_reader_close(&reader);
     }
 }

@@ -35,12 +35,10 @@ void reject_files_close(struct reject_files *r)
 /* @owns the caller */
 static char *path_of(const struct reject_files *r, size_t kind, uint64_t number)
 {
-    struct target target;
     char name[PART_NAME_MAX];
     OWNED char *folder = text_path(r->folder, folders[kind]);
-    target_init(&target, &disk_real, folder, r->store_id);
+    OWNED_TARGET target = target_of(&disk_real, folder, r->store_id);
     target_part_name(&target, number, 0, part_extension("json"), name);
-    target_deinit(&target);
     return text_path(folder, name);
 }
 

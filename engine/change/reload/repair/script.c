@@ -37,13 +37,12 @@ static int read_text(const char *path, struct source_text *text, struct error *e
 int repair_script_load(struct candidate *c, const char *path, struct slice request,
                        struct job_options *options, struct error *e)
 {
-    struct source_text text;
+    OWNED_SOURCE_TEXT text = {0};
     int rc = read_text(path, &text, e);
     if (rc != 0) {
         return rc;
     }
     rc = candidate_open(c, options, e);
     rc = rc == 0 ? candidate_push_request(c, request, &text, e) : rc;
-    source_text_deinit(&text);
     return rc == 0 ? candidate_load(c, options, e) : rc;
 }

@@ -55,11 +55,9 @@ static int replace_numbered(struct graft *g, enum meta_kind kind, uint16_t numbe
 
 static int read_watermark(struct store *store, uint16_t event, int64_t *ms, struct error *e)
 {
-    struct watermark w;
-    watermark_init(&w, &(struct watermark_options){0});
+    OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
     int rc = watermark_load(&w, store, event, e);
     *ms = w.now_ms;
-    watermark_deinit(&w);
     return rc;
 }
 
@@ -85,14 +83,13 @@ static int copy_watermark(struct graft *g, const struct rebuild_scope *scope,
 
 static int take_histories(struct store *fork, struct rebuild_plan *plan, struct error *e)
 {
-    struct identity_set built;
+    OWNED_IDENTITIES built = {0};
     int rc = state_view_identities(fork, &built, e);
     for (uint32_t k = 0; k < plan->members.count && rc == 0; k++) {
         struct identity *i = &plan->members.items[k];
         const struct identity *b = identity_numbered(&built, IDENTITY_STATE, i->number);
         i->history.since = b != NULL ? b->history.since : i->history.since;
     }
-    identity_set_deinit(&built);
     return rc;
 }
 

@@ -111,14 +111,11 @@ static int put_graph(const struct identity_set *job, const struct identity_set *
 static int merge_graph(struct store *store, struct slice of_job, struct store_batch *batch,
                        struct error *e)
 {
-    struct identity_set job = {0};
-    struct identity_set fork;
+    OWNED_IDENTITIES job = {0};
+    OWNED_IDENTITIES fork = {0};
     int rc = state_view_identities(store, &fork, e);
     rc = rc == 0 ? identity_set_decode(of_job, &job, e) : rc;
-    rc = rc == 0 ? put_graph(&job, &fork, batch, e) : rc;
-    identity_set_deinit(&job);
-    identity_set_deinit(&fork);
-    return rc;
+    return rc == 0 ? put_graph(&job, &fork, batch, e) : rc;
 }
 
 /* --- loading --- */

@@ -216,10 +216,9 @@ static int add_rows(struct output *o, const struct output_epoch *epoch, struct m
                     struct store_batch *batch, struct error *e)
 {
     OWNED_BUFFER manifest = {.max = MANIFEST_BYTES_MAX};
-    struct rows_reader reader;
+    OWNED_ROWS_READER reader = {0};
     rows_reader_open(&reader, &rows, 1);
     int rc = output_prepare(o, epoch, &reader, &manifest, e);
-    rows_reader_close(&reader);
     if (rc == 0 && manifest.size > 0) {
         struct store_key key = store_key_outbox(epoch->number, o->number);
         store_batch_put(batch, STORE_OUTBOX, store_key_slice(&key), buffer_slice(&manifest));
@@ -281,7 +280,7 @@ static int add_withdrawn(const struct job *job, const struct takeover_plan *plan
                          struct store_batch *batch, struct error *e)
 {
     struct store *store = job->data->store;
-    struct source_text ran;
+    OWNED_SOURCE_TEXT ran = {0};
     struct withdrawn w;
     int rc = withdrawn_read(store, &w, e);
     rc = rc == 0 ? versions_read(store, 0, &ran, e) : rc;
@@ -289,7 +288,6 @@ static int add_withdrawn(const struct job *job, const struct takeover_plan *plan
         return rc;
     }
     struct withdrawn_change change = {.from = source_text_hash(&ran), .to = job->script_hash};
-    source_text_deinit(&ran);
     change.goes_back = plan->is_undo || (change.from == change.to && plan->first <= w.since);
     return withdrawn_commit_into(store, batch, change, job->options.source, e);
 }

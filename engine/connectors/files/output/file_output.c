@@ -99,7 +99,7 @@ static void read_settings(struct file_output *f)
     OWNED char *folder = settings_flag(&g->settings, "in_data_folder")
                              ? text_path(env->data_folder, g->target)
                              : memory_text(g->target);
-    target_init(&f->target, env->disk, folder, env->store_id);
+    f->target = target_of(env->disk, folder, env->store_id);
     f->base.folder = f->target.folder;
     f->roll_ms = (int64_t)settings_count(&g->settings, "roll_ms");
     f->roll_bytes = settings_count(&g->settings, "roll_bytes");
@@ -169,8 +169,7 @@ static void note_published(const struct publication *p, const struct target *t)
 
 static int publish(const struct publication *p, struct error *e)
 {
-    struct target t;
-    part_target(p->env, p->manifest, &t);
+    OWNED_TARGET t = part_target(p->env, p->manifest);
     OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
     OWNED char *to = text_path(t.folder, name);
     int rc = part_is_spool(p->manifest) ? spool_part_publish(p, &t, e) : part_publish(p, &t, to, e);
@@ -179,7 +178,6 @@ static int publish(const struct publication *p, struct error *e)
     if (rc == 0) {
         note_published(p, &t);
     }
-    target_deinit(&t);
     return rc;
 }
 

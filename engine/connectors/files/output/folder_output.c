@@ -36,7 +36,7 @@ static int open_folder(struct output *o, struct error *e)
     const char *suffix = settings_text(&o->graph->settings, "suffix");
     const char *slash = strrchr(path, '/');
     OWNED char *parent = text_folder_of(path);
-    target_init(&f->target, o->env->disk, parent, o->env->store_id);
+    f->target = target_of(o->env->disk, parent, o->env->store_id);
     f->prefix = slash == NULL ? path : slash + 1;
     f->suffix = suffix == NULL ? memory_text("") : text_format(".%s", suffix);
     f->names = text_format("%s-TIME%s", f->prefix, f->suffix);
@@ -84,13 +84,10 @@ static int publish_in(const struct publication *p, const struct target *t, const
 
 static int publish(const struct publication *p, struct error *e)
 {
-    struct target t;
-    part_target(p->env, p->manifest, &t);
+    OWNED_TARGET t = part_target(p->env, p->manifest);
     OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
     OWNED char *folder = text_path(t.folder, name);
-    int rc = target_explain(&t, publish_in(p, &t, folder, e), e);
-    target_deinit(&t);
-    return rc;
+    return target_explain(&t, publish_in(p, &t, folder, e), e);
 }
 
 static const struct manifest_ops folder_ops = {

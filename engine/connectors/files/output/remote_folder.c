@@ -126,11 +126,9 @@ static int move_to_free_name(const struct disk *disk, const char *path, const ch
 static int give_name(const struct remote_folder *f, const struct mark *mark, const char *path,
                      struct error *e)
 {
-    struct target t;
     char name[PART_NAME_MAX];
-    target_init(&t, f->disk, f->folder, mark->store_id);
+    OWNED_TARGET t = target_of(f->disk, f->folder, mark->store_id);
     target_part_name(&t, mark->epoch, 0, strrchr(path, '.') + 1, name);
-    target_deinit(&t);
     OWNED char *part = text_path(f->folder, name);
     int rc = move_to_free_name(f->disk, path, part, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
@@ -337,7 +335,7 @@ static int open_output(struct output *o, struct error *e)
     f->disk = o->env->disk;
     f->folder = o->graph->target;
     f->hidden = text_path(f->folder, REMOTE_HIDDEN_FOLDER);
-    target_init(&f->names, f->disk, f->folder, o->env->store_id);
+    f->names = target_of(f->disk, f->folder, o->env->store_id);
     return remote_roll_open(o, e);
 }
 

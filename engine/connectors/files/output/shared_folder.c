@@ -217,7 +217,7 @@ static const struct remote_ops folder_ops = {
 static int open_output(struct output *o, struct error *e)
 {
     struct shared_folder *f = of(o);
-    target_init(&f->names, o->env->disk, o->graph->target, o->env->store_id);
+    f->names = target_of(o->env->disk, o->graph->target, o->env->store_id);
     f->head = (struct folder_head){.disk = o->env->disk, .folder = f->names.hidden};
     return remote_open(o, e);
 }

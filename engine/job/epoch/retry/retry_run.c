@@ -79,10 +79,8 @@ static uint64_t batch_of(const struct data_folder *d, const char *name)
 {
     char store8[STORE8_BYTES + 1];
     uint64_t batch = 0;
-    struct target target;
-    target_init(&target, &d->disk, d->dead_letters, d->store_id);
+    OWNED_TARGET target = target_of(&d->disk, d->dead_letters, d->store_id);
     bool is_own = target_parse_part(name, store8, &batch) && strcmp(store8, target.store8) == 0;
-    target_deinit(&target);
     return is_own ? batch : 0;
 }
 

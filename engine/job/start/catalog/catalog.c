@@ -70,7 +70,7 @@ static struct catalog *create(const struct identity_set *members, const struct s
 struct catalog *catalog_create(const struct job *job, const struct catalog *before)
 {
     /* A catalog of an earlier release lacks derived states, whose origins are used all the same. */
-    struct identity_set members = {0};
+    OWNED_IDENTITIES members = {0};
     for (uint32_t k = 0; k < job->identities.count; k++) {
         identity_set_add_copy(&members, &job->identities.items[k]);
     }
@@ -81,7 +81,6 @@ struct catalog *catalog_create(const struct job *job, const struct catalog *befo
         }
     }
     struct catalog *c = create(&members, job->options.source, before);
-    identity_set_deinit(&members);
     for (uint32_t i = 0; i < job->rollback_script.count; i++) {
         const struct host_back *back = &job->rollback_script.items[i];
         const struct identity *state = identity_find(&c->members, IDENTITY_STATE, back->stage);

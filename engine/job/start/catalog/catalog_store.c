@@ -113,7 +113,7 @@ void catalog_store_find_backs(struct job *job)
 
 int catalog_store_reserve(const struct job *job, struct error *e)
 {
-    struct identity_set stored;
+    OWNED_IDENTITIES stored = {0};
     int rc = state_view_identities(job->data->store, &stored, e);
     uint32_t count = stored.count;
     for (uint32_t k = 0; k < job->identities.count && rc == 0; k++) {
@@ -130,6 +130,5 @@ int catalog_store_reserve(const struct job *job, struct error *e)
         meta_put(batch, meta_key(META_GRAPH), buffer_slice(&value));
         rc = rc == 0 ? store_write(job->data->store, batch, true, e) : rc;
     }
-    identity_set_deinit(&stored);
     return rc;
 }

@@ -101,11 +101,8 @@ int folder_mark_lock(struct target *t, const struct output_env *env, struct erro
 int folder_mark_check_unused(const struct disk *disk, const char *folder, uint64_t store_id,
                              struct error *e)
 {
-    struct target t;
-    target_init(&t, disk, folder, store_id);
-    int rc = take_lock(&t, e);
-    target_deinit(&t);
-    return rc;
+    OWNED_TARGET t = target_of(disk, folder, store_id);
+    return take_lock(&t, e);
 }
 
 static int read_own(const struct target *t, struct folder_mark *mark, struct error *e)

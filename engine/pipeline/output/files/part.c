@@ -93,11 +93,12 @@ static char *find_folder(const struct output_env *env, const struct manifest *m)
     return moved;
 }
 
-void part_target(const struct output_env *env, const struct manifest *m, struct target *t)
+struct target part_target(const struct output_env *env, const struct manifest *m)
 {
     OWNED char *folder = find_folder(env, m);
-    target_init(t, env->disk, folder, env->store_id);
-    t->ids = is_in_data_folder(m) ? NULL : env->ids;
+    struct target t = target_of(env->disk, folder, env->store_id);
+    t.ids = is_in_data_folder(m) ? NULL : env->ids;
+    return t;
 }
 
 bool part_is_spool(const struct manifest *m)
@@ -126,12 +127,9 @@ char *part_find_file(const struct output_env *env, const struct manifest *m)
     if (m->file.size == 0) {
         return NULL;
     }
-    struct target t;
-    part_target(env, m, &t);
+    OWNED_TARGET t = part_target(env, m);
     OWNED char *name = memory_copy(m->file.data, m->file.size);
-    char *path = target_hidden_path(&t, name);
-    target_deinit(&t);
-    return path;
+    return target_hidden_path(&t, name);
 }
 
 static int check_waiting(const struct target *t, const struct output_env *env,

@@ -50,11 +50,11 @@ const char *part_extension(const char *format);
 char *part_find_file(const struct output_env *env, const struct manifest *m);
 
 /**
- * Sets up the target that a manifest names. For dead letters and late records, the target is in the
+ * Returns the target that a manifest names. For dead letters and late records, the target is in the
  * data folder.
- * @param t out: for target_deinit
+ * @owns the caller
  */
-void part_target(const struct output_env *env, const struct manifest *m, struct target *t);
+struct target part_target(const struct output_env *env, const struct manifest *m);
 
 /** Join a target that was opened: lock it, and refuse it if a copy of the store has written there,
  *  or has removed files that wait (output/files/folder_mark.h).

@@ -219,7 +219,7 @@ int resync_folder(const struct output_env *env, const char *folder, bool again, 
                   struct error *e)
 {
     struct missing m = {.e = e};
-    target_init(&m.target, env->disk, folder, env->store_id);
+    m.target = target_of(env->disk, folder, env->store_id);
     uint64_t removed = 0;
     give_up_begin(&m.give_up, env);
     int rc = look_at_folder(&m);

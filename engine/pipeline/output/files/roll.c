@@ -209,8 +209,7 @@ static int finish(void *context, const struct open_file *file)
     }
     OWNED char *folder_text = memory_copy(file->folder.data, file->folder.size);
     OWNED char *suffix_text = memory_copy(file->suffix.data, file->suffix.size);
-    struct target t;
-    target_init(&t, env->disk, folder_text, env->store_id);
+    OWNED_TARGET t = target_of(env->disk, folder_text, env->store_id);
     char open_name[PART_NAME_MAX];
     char name[PART_NAME_MAX];
     roll_file_name(file->output, file->roll.first_epoch, open_name);
@@ -223,9 +222,7 @@ static int finish(void *context, const struct open_file *file)
     /* Check the folder first, so that a replaced or missing folder is not blamed on the file. */
     rc = rc == 0 ? target_check(&t, f->e) : rc;
     rc = rc == 0 ? roll_cut(&file->roll, &t, file->output, NULL, f->e) : rc;
-    rc = rc == 0 ? add_closing(f, &m) : rc;
-    target_deinit(&t);
-    return rc;
+    return rc == 0 ? add_closing(f, &m) : rc;
 }
 
 int open_file_finish(const struct output_removed *removed, struct error *e)

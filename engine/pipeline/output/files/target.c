@@ -19,12 +19,13 @@ static void name_store(uint64_t store_id, char store8[STORE8_BYTES + 1])
     snprintf(store8, STORE8_BYTES + 1, "%08" PRIx32, (uint32_t)(store_id >> 32));
 }
 
-void target_init(struct target *t, const struct disk *disk, const char *folder, uint64_t store_id)
+struct target target_of(const struct disk *disk, const char *folder, uint64_t store_id)
 {
-    *t = (struct target){.disk = disk, .folder = memory_text(folder), .store_id = store_id};
-    name_store(store_id, t->store8);
-    OWNED char *hidden = text_format(HIDDEN_PREFIX "%s", t->store8);
-    t->hidden = text_path(folder, hidden);
+    struct target t = {.disk = disk, .folder = memory_text(folder), .store_id = store_id};
+    name_store(store_id, t.store8);
+    OWNED char *hidden = text_format(HIDDEN_PREFIX "%s", t.store8);
+    t.hidden = text_path(folder, hidden);
+    return t;
 }
 
 void target_deinit(struct target *t)

@@ -43,8 +43,10 @@ struct target {
     struct folder_lock *lock;    /**< NULL: the folder is not locked */
 };
 
-void target_init(struct target *t, const struct disk *disk, const char *folder, uint64_t store_id);
+struct target target_of(const struct disk *disk, const char *folder, uint64_t store_id);
 void target_deinit(struct target *t);
+/** A local target that is unlocked and freed at the end of its block. */
+#define OWNED_TARGET __attribute__((cleanup(target_deinit))) struct target
 
 /**
  * Claim the folder for the store, or check that it still is the store's. The first time, this notes

@@ -166,23 +166,19 @@ int target_remove_later(const struct target *t, uint64_t epoch, const char *asid
 int target_remove(const struct disk *disk, const char *folder, uint64_t store_id, const char *aside,
                   struct error *e)
 {
-    struct target t;
-    target_init(&t, disk, folder, store_id);
+    OWNED_TARGET t = target_of(disk, folder, store_id);
     uint64_t id = 0;
     int rc = target_read_store_file(disk, t.hidden, &id, NULL);
     if (rc == 0 && id == store_id) {
-        rc = remove_all(&t, aside, e);
-    } else if (rc == MILL_ENOENT) {
+        return remove_all(&t, aside, e);
+    }
+    if (rc == MILL_ENOENT) {
         /* An interrupted claim or removal may have left a hidden folder without STORE. */
         OWNED char *path = target_hidden_path(&t, STORE_FILE ".tmp");
         disk_remove(disk, path, NULL);
         disk_remove_folder(disk, t.hidden, NULL);
-        rc = 0;
-    } else {
-        rc = 0; /* no longer ours */
     }
-    target_deinit(&t);
-    return rc;
+    return 0; /* any other folder is no longer ours */
 }
 
 static uint64_t measure(const struct target *t, const char *folder)
@@ -204,9 +200,6 @@ static uint64_t measure(const struct target *t, const char *folder)
 
 uint64_t target_measure(const struct disk *disk, const char *folder, uint64_t store_id)
 {
-    struct target t;
-    target_init(&t, disk, folder, store_id);
-    uint64_t bytes = measure(&t, folder);
-    target_deinit(&t);
-    return bytes;
+    OWNED_TARGET t = target_of(disk, folder, store_id);
+    return measure(&t, folder);
 }

@@ -80,12 +80,9 @@ static int each(struct store *store, waiting_fn fn, void *context, struct error 
 
 static bool has_hidden_folder(const struct output_env *env, const char *folder)
 {
-    struct target t;
     struct disk_entry entry;
-    target_init(&t, env->disk, folder, env->store_id);
-    bool has = disk_stat(env->disk, t.hidden, &entry, NULL) == 0 && entry.exists;
-    target_deinit(&t);
-    return has;
+    OWNED_TARGET t = target_of(env->disk, folder, env->store_id);
+    return disk_stat(env->disk, t.hidden, &entry, NULL) == 0 && entry.exists;
 }
 
 /* A project may have been moved or copied with its .tidemill since the job ran. So the recorded
@@ -150,13 +147,11 @@ static int link_one(void *context, const struct waiting *w)
                       w->folder);
         return 0;
     }
-    struct target t;
-    target_init(&t, l->env->disk, folder, l->env->store_id);
+    OWNED_TARGET t = target_of(l->env->disk, folder, l->env->store_id);
     OWNED char *again = text_format(SECOND_NAME "%s", w->name);
     OWNED char *second = target_hidden_path(&t, again);
     OWNED char *path = target_hidden_path(&t, w->name);
     OWNED char *to = text_path(l->folder, w->name);
-    target_deinit(&t);
     int rc = take(path, second, to, l->e);
     if (rc == MILL_ENOENT && w->to != NULL) { /* it was published since the store was written */
         OWNED char *published = text_path(folder, w->to + strlen(w->folder));

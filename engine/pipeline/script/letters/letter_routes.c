@@ -77,12 +77,11 @@ static void find_outputs(struct letter_routes *r)
 
 void letter_routes_init(struct letter_routes *r, const struct graph *g)
 {
-    struct identity_set identities = {0};
+    OWNED_IDENTITIES identities = {0};
     struct error e;
     *r = (struct letter_routes){.graph = g};
     (void)identity_set_of_graph(g, &identities, &e); /* a start has refused what this would */
     operator_ids_make(g, &identities, &r->ids);
-    identity_set_deinit(&identities);
     find_ends(r);
     find_outputs(r);
     r->parents = memory_zero(g->segment_count + 1, sizeof *r->parents);

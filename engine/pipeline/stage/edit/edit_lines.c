@@ -201,10 +201,8 @@ static int read_head(struct edit_lines *l, const struct state_line *line, struct
 static int take_watermark(struct edit_lines *l, const struct identity *member, struct slice record,
                           struct error *e)
 {
-    struct watermark given;
-    struct watermark own;
-    watermark_init(&given, &(struct watermark_options){0});
-    watermark_init(&own, &(struct watermark_options){0});
+    OWNED_WATERMARK given = watermark_with((struct watermark_options){0});
+    OWNED_WATERMARK own = watermark_with((struct watermark_options){0});
     int rc = watermark_load(&own, l->store, member->number, e);
     if (rc == 0 && watermark_decode(&given, record, NULL) != 0) {
         rc = error_set(e, MILL_EINVAL, "its \"stored\" belongs to another line");
@@ -220,8 +218,6 @@ static int take_watermark(struct edit_lines *l, const struct identity *member, s
                                  : "earlier than the export's: windows that had closed there may "
                                    "open again");
     }
-    watermark_deinit(&given);
-    watermark_deinit(&own);
     return rc;
 }
 
@@ -229,7 +225,7 @@ static int read_event(struct edit_lines *l, const struct state_line *line, struc
 {
     OWNED_BUFFER text = {.max = BYTES_MAX};
     OWNED_BUFFER bytes = {.max = BYTES_MAX};
-    struct identity_set one;
+    OWNED_IDENTITIES one = {0};
     struct slice record = {0};
     const char *name = name_of(l, line->event_time, &text);
     if (name == NULL) {
@@ -237,7 +233,6 @@ static int read_event(struct edit_lines *l, const struct state_line *line, struc
     }
     int rc = read_identity(line, IDENTITY_EVENT, &bytes, &one, &record, e);
     rc = rc == 0 ? adopt(l, &one, name, e) : rc;
-    identity_set_deinit(&one);
     const struct identity *member = find_recorded(l, IDENTITY_EVENT, name);
     member = member != NULL ? member : identity_named(&l->members, IDENTITY_EVENT, name);
     if (rc == 0 && (member == NULL || !member->is_present)) {
@@ -279,14 +274,13 @@ static int read_operator(struct edit_lines *l, const struct state_line *line, st
 {
     OWNED_BUFFER bytes = {.max = BYTES_MAX};
     OWNED char *text = memory_copy(name.size == 0 ? "" : name.data, name.size);
-    struct identity_set one;
+    OWNED_IDENTITIES one = {0};
     struct slice notes = {0};
     uint16_t index = 0;
     int rc = read_identity(line, IDENTITY_STATE, &bytes, &one, &notes, e);
     rc = rc == 0 && name.size > 0 ? adopt(l, &one, text, e) : rc;
     if (rc == 0 && one.count > 0 && is_unwanted(l, one.items, text)) {
         texts_add(&l->unwanted, memory_text(text));
-        identity_set_deinit(&one);
         return 0;
     }
     const struct identity *member = rc == 0 ? find_operator(l, name, e) : NULL;
@@ -298,7 +292,6 @@ static int read_operator(struct edit_lines *l, const struct state_line *line, st
         (void)!buffer_append(&l->operators[index].notes, notes.data, notes.size);
         l->operators[index].line = number;
     }
-    identity_set_deinit(&one);
     return rc;
 }
 

@@ -27,14 +27,12 @@ void state_edit_result_deinit(struct state_edit_result *r)
 static int note_latest(struct edit_lines *l, int64_t latest_ms, struct error *e)
 {
     OWNED_BUFFER record = {.max = KIB};
-    struct watermark w;
-    watermark_init(&w, &(struct watermark_options){0});
+    OWNED_WATERMARK w = watermark_with((struct watermark_options){0});
     int rc = watermark_load(&w, l->store, 0, e);
     w.largest_ms = latest_ms > w.largest_ms ? latest_ms : w.largest_ms;
     watermark_abandon(&w);
     rc = rc == 0 ? watermark_encode(&w, &record) : rc;
     meta_put(l->batch, store_key_watermark(0), buffer_slice(&record));
-    watermark_deinit(&w);
     return rc;
 }
 

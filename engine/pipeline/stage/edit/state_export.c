@@ -77,8 +77,7 @@ static void add_identity(struct exporting *w, const struct identity *member)
 
 static int add_event(struct exporting *w, const struct identity *member, struct error *e)
 {
-    struct watermark mark;
-    watermark_init(&mark, &(struct watermark_options){0});
+    OWNED_WATERMARK mark = watermark_with((struct watermark_options){0});
     int rc = watermark_load(&mark, w->x->store, member->number, e);
     begin_line(w, "event_time", member->identity);
     if (mark.now_ms != WATERMARK_NONE) {
@@ -92,7 +91,6 @@ static int add_event(struct exporting *w, const struct identity *member, struct 
     }
     mark.next.was_reset = false;
     rc = rc == 0 ? watermark_encode(&mark, &w->stored) : rc;
-    watermark_deinit(&mark);
     state_line_end_stored(&w->stored, &w->lines);
     return rc;
 }
@@ -293,11 +291,10 @@ static int add_all(struct exporting *w, const struct identity_set *set, struct e
 int state_export_run(struct state_export *x, struct error *e)
 {
     struct exporting w = {x, .lines.max = BYTES_MAX, .stored.max = BYTES_MAX};
-    struct identity_set set;
+    OWNED_IDENTITIES set = {0};
     state_shown_init(&w.shown);
     int rc = state_subject_identities(x->store, &set, e);
     rc = rc == 0 ? add_all(&w, &set, e) : rc;
-    identity_set_deinit(&set);
     state_shown_deinit(&w.shown);
     key_items_deinit(&w.items);
     buffer_deinit(&w.lines);

@@ -104,10 +104,9 @@ static void hear_report(struct exchange *x, int64_t time_ms)
     struct watermark_exchange *p = kafka_exchange_watermarks(x);
     struct shard_table *heard = &p->received[shards_next(p->shards, 0)].next;
     struct watermark_exchange other;
-    struct watermark mark;
     char *names[] = {(char[]){"any"}};
     watermark_exchange_init(&other, p->graph, SHARDS_ALL & ~p->shards, names, names);
-    watermark_init(&mark, &(struct watermark_options){0});
+    struct watermark mark = watermark_with((struct watermark_options){0});
     watermark_saw(&mark, &(struct watermark_record){time_ms, 1, 0, 0});
     watermark_found(&mark, 1, 0, PARTITION_IS_OPEN);
     mark.partitions[0].shards = other.shards;

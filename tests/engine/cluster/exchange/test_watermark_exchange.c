@@ -60,7 +60,7 @@ static void assign(struct world *w, uint32_t instance, uint32_t shards)
                     watermark_exchange_load(p, shard, buffer_slice(&w->notes[shard])));
     }
     watermark_deinit(&w->marks[instance]);
-    watermark_init(&w->marks[instance], &(struct watermark_options){0});
+    w->marks[instance] = watermark_with((struct watermark_options){0});
     watermark_exchange_resume(p, 0, &w->marks[instance]);
 }
 

@@ -51,8 +51,7 @@ static void raise_published(struct run *x, uint64_t store_id, uint64_t epoch)
 
 static char *hidden_path(uint64_t store_id, const char *name)
 {
-    struct target t;
-    target_init(&t, NULL, "out", store_id);
+    struct target t = target_of(NULL, "out", store_id);
     char *path = target_hidden_path(&t, name);
     target_deinit(&t);
     return path;

@@ -83,8 +83,7 @@ static int64_t run_epoch(struct watermark *w, int64_t busy_ms, enum absence_effe
 static void a_source_that_is_passed_over_turns_idle(void **state)
 {
     (void)state;
-    struct watermark w;
-    watermark_init(&w, &(struct watermark_options){.idle_ms = 2000});
+    struct watermark w = watermark_with((struct watermark_options){.idle_ms = 2000});
     watermark_saw(&w, &(struct watermark_record){50, SOURCE, 0, 0});
     assert_true(run_epoch(&w, 100, ABSENCE_HOLDS) == WATERMARK_NONE);
     assert_int_equal(run_epoch(&w, 200, ABSENCE_PASSED), 50);

@@ -9,9 +9,7 @@
 
 static struct watermark make(int64_t max_delay, int64_t idle, bool once)
 {
-    struct watermark w;
-    watermark_init(&w, &(struct watermark_options){max_delay, idle, once, 0, false});
-    return w;
+    return watermark_with((struct watermark_options){max_delay, idle, once, 0, false});
 }
 
 static void saw(struct watermark *w, uint16_t source, uint64_t partition, int64_t time_ms)

@@ -34,12 +34,11 @@ static void dead_letters_are_where_the_data_folder_is(void **state)
     struct output_world *w = *state;
     const struct output_env env = {.disk = &w->disk, .data_folder = "moved"};
     struct manifest m = {.output = REJECT_OUTPUTS_DEAD_NUMBER, .folder = {"old/dead_letters", 16}};
-    struct target t;
-    part_target(&env, &m, &t);
+    struct target t = part_target(&env, &m);
     assert_string_equal(t.folder, "moved/dead_letters");
     target_deinit(&t);
     m.output = 1;
-    part_target(&env, &m, &t);
+    t = part_target(&env, &m);
     assert_string_equal(t.folder, "old/dead_letters");
     target_deinit(&t);
 }

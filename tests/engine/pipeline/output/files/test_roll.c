@@ -23,7 +23,7 @@ static int begin(void **state)
     struct fixture *x = memory_zero(1, sizeof *x);
     x->fake = fake_disk_create(1);
     x->disk = fake_disk_of(x->fake);
-    target_init(&x->target, &x->disk, "out", 1);
+    x->target = target_of(&x->disk, "out", 1);
     assert_int_equal(disk_make_folder_safe(&x->disk, x->target.hidden, NULL), 0);
     x->sum = XXH3_createState();
     x->roll = (struct roll){.is_open = true, .length = 4, .checksum = hash_bytes("abcd", 4)};

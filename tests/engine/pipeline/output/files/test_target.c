@@ -25,7 +25,7 @@ static int begin(void **state)
     w->fake = fake_disk_create(1);
     w->disk = fake_disk_of(w->fake);
     w->store = store_create_memory();
-    target_init(&w->target, &w->disk, "out", WORLD_STORE_ID);
+    w->target = target_of(&w->disk, "out", WORLD_STORE_ID);
     *state = w;
     return 0;
 }
@@ -110,8 +110,7 @@ static void other_names_are_no_parts(void **state)
 static void a_small_id_has_eight_digits_too(void **state)
 {
     (void)state;
-    struct target t;
-    target_init(&t, NULL, "out", 0x0000000a00000001);
+    struct target t = target_of(NULL, "out", 0x0000000a00000001);
     assert_string_equal(t.store8, "0000000a");
     assert_string_equal(t.hidden, "out/.tidemill-0000000a");
     target_deinit(&t);
@@ -150,7 +149,7 @@ static void a_crash_while_claiming_is_no_harm(void **state)
         struct chance chance = {seed};
         struct world w = {.fake = fake_disk_create(seed), .store = store_create_memory()};
         w.disk = fake_disk_of(w.fake);
-        target_init(&w.target, &w.disk, "a/b/out", WORLD_STORE_ID);
+        w.target = target_of(&w.disk, "a/b/out", WORLD_STORE_ID);
         for (int start = 0; start < 4; start++) {
             fake_disk_fail(w.fake, 1 + chance_below(&chance, 14), MILL_EIO);
             (void)open_at(&w, 0);

@@ -144,7 +144,7 @@ static void files_that_wait_come_back(void **state)
     waiting_unlink(linked);
     assert_int_equal(folder_count(hidden), 2);
     assert_int_equal(tree_remove(out, NULL), 0);
-    target_init(&t, &w->disk, out, STORE_ID);
+    t = target_of(&w->disk, out, STORE_ID);
     assert_int_equal(waiting_bring_back(&w->env, &t, NULL), 0);
     assert_true(has(w, HIDDEN "epoch-5-7", "published since"));
     assert_true(has(w, HIDDEN "epoch-5-8", "waits"));
@@ -173,11 +173,10 @@ static void second_names_stay_while_a_backup_is_made(void **state)
 static void another_folder_gets_nothing(void **state)
 {
     struct world *w = *state;
-    struct target t;
     char *other = path_of(w, "other");
     commit_part(w, 5, 8);
     put(w, "data/" WAITING_FOLDER "/epoch-5-8", "waits");
-    target_init(&t, &w->disk, other, STORE_ID);
+    struct target t = target_of(&w->disk, other, STORE_ID);
     assert_int_equal(waiting_bring_back(&w->env, &t, NULL), 0);
     assert_false(has(w, "other/.tidemill-1a2b3c4d/epoch-5-8", "waits"));
     target_deinit(&t);
