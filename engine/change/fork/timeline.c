@@ -6,7 +6,6 @@
 #include "job/past/journal.h"
 #include "job/past/script.h"
 #include "pipeline/data/pack.h"
-#include "runtime/control/counted.h"
 
 struct timeline {
     const struct span *span;
@@ -143,7 +142,7 @@ int timeline_write(const struct span *span, struct buffer *into, struct error *e
     if (rc == 0 && t.name != 0) {
         end_script(&t, 0);
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
     past_script_deinit(&t.script);
     buffer_deinit(&t.events);
     return rc;

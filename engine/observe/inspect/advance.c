@@ -11,7 +11,6 @@
 #include "pipeline/data/pack.h"
 #include "pipeline/source/received/receiver_source.h"
 #include "pipeline/source/source_report.h"
-#include "runtime/control/counted.h"
 
 #define NAMES_MAX    5                        /* of unread files, in an answer */
 #define NUMBER_MAX   INT64_C(1000000000000)   /* in a request */
@@ -60,7 +59,7 @@ static void pack_unread_names(const struct advance *a, struct buffer *answer)
             pack_name(answer, name != NULL ? name : label);
         }
     }
-    counted_list(answer, begin);
+    pack_array_from(answer, begin);
 }
 
 void advance_count_epoch(struct advance *a, const struct epoch_report *report)

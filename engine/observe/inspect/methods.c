@@ -18,7 +18,6 @@
 #include "observe/inspect/why.h"
 #include "pipeline/data/pack.h"
 #include "runtime/control/backup.h"
-#include "runtime/control/counted.h"
 #include "runtime/control/history.h"
 #include "runtime/control/past_request.h"
 #include "runtime/run/service/service.h"
@@ -94,7 +93,7 @@ static int stats(void *context, struct slice request, struct buffer *answer, str
         pack_text(answer, "instance", r->now->job.options.share->instance);
     }
     troubles_pack_stats(&troubles, answer);
-    counted_map(answer, begin);
+    pack_map_from(answer, begin);
     return 0;
 }
 

@@ -13,7 +13,6 @@
 #include "pipeline/data/pack.h"
 #include "pipeline/source/source_report.h"
 #include "pipeline/state/state_size.h"
-#include "runtime/control/counted.h"
 #include "runtime/run/output_figures.h"
 
 #define REFRESH_US 1000000
@@ -44,7 +43,7 @@ static void pack_states(struct script_run *s, uint32_t shards, struct buffer *in
             pack_number(into, "lower_bounds", rc != 0 || size.kind == SIZE_AT_LEAST);
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 void overview_pack_report(struct runner *r, uint32_t shards, struct buffer *into)
@@ -73,7 +72,7 @@ void overview_pack_report(struct runner *r, uint32_t shards, struct buffer *into
         /* the instance's page warns of errors */
         (void)(*q)->pack_for_page(&s->job, shards, into, &e);
     }
-    counted_map(into, begin);
+    pack_map_from(into, begin);
 }
 
 /* --- the list of instances --- */

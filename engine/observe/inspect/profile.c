@@ -4,7 +4,6 @@
 #include "job/epoch/rejects_text.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/script/profile/sampler.h"
-#include "runtime/control/counted.h"
 #include "runtime/run/runner.h"
 
 /*
@@ -96,7 +95,7 @@ static void pack_profile(const struct script_run *run, struct buffer *into)
     pack_name(into, "samples");
     size_t begin = into->size;
     sampler_each(pack_sample, into);
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 int inspect_profile(void *runner, struct slice request, struct buffer *answer, struct error *e)

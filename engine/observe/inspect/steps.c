@@ -10,7 +10,6 @@
 #include "change/reload/trial.h"
 #include "job/epoch/rejects_pack.h"
 #include "pipeline/data/pack.h"
-#include "runtime/control/counted.h"
 #include "runtime/run/background.h"
 
 #define STEP_PREFIX   "step-" /* as compile/steps.lua names their outputs */
@@ -107,7 +106,7 @@ static void pack_holders(const struct graph *g, struct buffer *into)
             pack_name(into, graph_json_label(&g->operators[g->stages[i].operator_id]));
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 static void inspect_steps(void *context, const struct driver *d)
@@ -132,7 +131,7 @@ static void inspect_steps(void *context, const struct driver *d)
         }
         buffer_deinit(&x->steps[i].rows);
     }
-    counted_list(&x->answer, begin);
+    pack_array_from(&x->answer, begin);
     pack_name(&x->answer, "errors");
     rejects_pack(d->job, &d->commit.rejects.run, &x->answer);
 }

@@ -3,7 +3,6 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/pack.h"
-#include "runtime/control/counted.h"
 
 struct survey_answers survey_answers_field(const struct survey_answers *all, const char *name)
 {
@@ -64,7 +63,7 @@ static struct slice merge(const struct survey_answers *all, is_before_fn is_befo
             }
         }
         if (first == NULL || count == limit) {
-            counted_list(into, begin);
+            pack_array_from(into, begin);
             return next;
         }
         (void)!buffer_append(into, next.data, next.size);
@@ -170,7 +169,7 @@ void survey_merge_sums(const struct survey_answers *all, const struct survey_sum
         struct survey_answers same = find_same(all, c.item, how->id);
         size_t begin = into->size;
         pack_sum(c.item, &same, how, into);
-        counted_map(into, begin);
+        pack_map_from(into, begin);
     }
 }
 
@@ -185,6 +184,6 @@ void survey_merge_sums_and_keys(const struct survey_answers *all, const struct s
         pack_sum(c.item, &same, how, into);
         pack_name(into, "keys");
         (void)merge(&keys, by_since, limit, (struct slice){0}, into);
-        counted_map(into, begin);
+        pack_map_from(into, begin);
     }
 }

@@ -17,7 +17,6 @@
 #include "pipeline/output/kept_rows.h"
 #include "pipeline/receive/tls_server.h"
 #include "pipeline/source/source_report.h"
-#include "runtime/control/counted.h"
 #include "runtime/run/log_queue.h"
 #include "runtime/run/output_figures.h"
 
@@ -494,7 +493,7 @@ static void pack_metrics(struct runner *r, struct buffer *into)
             pack_number(into, "over_limit", (double)f.over_limit);
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 static void pack_own_figures(struct script_run *s, struct buffer *into)
@@ -510,7 +509,7 @@ static void pack_own_figures(struct script_run *s, struct buffer *into)
             pack_number(into, one->is_gauge ? "value" : "count", one->value);
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 static void pack_tls(struct buffer *into)
@@ -528,7 +527,7 @@ static void pack_tls(struct buffer *into)
         pack_text(into, "last_failure", f.last_failure);
         pack_number(into, "renewal_failed", f.renewal != NULL);
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 void troubles_pack_stats(const struct troubles *t, struct buffer *into)

@@ -4,7 +4,6 @@
 #include "observe/inspect/troubles.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/source/source_report.h"
-#include "runtime/control/counted.h"
 #include "runtime/run/status.h"
 
 static void pack_holder(const struct job *job, const struct watermark_partition *p,
@@ -64,7 +63,7 @@ static void pack_event(const struct runner *r, uint32_t index, const struct wate
         pack_name(into, "own_holder");
         pack_holder(job, own, into);
     }
-    counted_map(into, begin);
+    pack_map_from(into, begin);
 }
 
 static void pack_lag(const struct driver *d, uint32_t index, struct buffer *into)
@@ -101,7 +100,7 @@ static void pack_lags(const struct driver *d, struct buffer *into)
             pack_lag(d, i, into);
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 void inspect_why(struct runner *r, struct buffer *into)

@@ -14,7 +14,6 @@
 #include "observe/inspect/question.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/source/source_report.h"
-#include "runtime/control/counted.h"
 #include "runtime/run/status.h"
 
 #define LINE_SEARCH_BYTES (256 * KIB) /* an error further on has only its offset */
@@ -153,7 +152,7 @@ static void pack_graph(const struct graph *g, struct buffer *b)
             pack_operator(&g->operators[id], id, b);
         }
     }
-    counted_list(b, begin);
+    pack_array_from(b, begin);
 }
 
 static void pack_settings(const struct settings *settings, struct buffer *b)
@@ -176,7 +175,7 @@ static void pack_charts(const struct graph *g, struct buffer *b)
             pack_settings(&g->outputs[i].settings, b);
         }
     }
-    counted_list(b, begin);
+    pack_array_from(b, begin);
 }
 
 static void pack_questions(const struct runner *r, struct buffer *into)
@@ -212,7 +211,7 @@ void report_pack(struct runner *r, const struct time_series *time_series, bool i
     size_t begin = into->size;
     stats_pack_figures(&now->stats, &now->driver, into);
     troubles_pack_stats(&troubles, into);
-    counted_map(into, begin);
+    pack_map_from(into, begin);
     pack_name(into, "errors");
     rejects_pack_within(&now->job, &now->driver.commit.rejects.run, LINE_SEARCH_BYTES, 0, into);
     pack_name(into, "graph");

@@ -10,6 +10,7 @@
 #include "pipeline/data/msgpack.h"
 
 #define EXACT_INTEGER_MAX ((int64_t)1 << 53)
+#define HEADER_BYTES_MAX  5
 
 _Static_assert(LIMIT_VALUE_DEPTH_MAX <= MSGPACK_EMBED_STACK_SIZE,
                "the library would report a deep value as a failed allocation");
@@ -32,6 +33,33 @@ void pack_map(struct buffer *b, uint32_t count)
 void pack_array(struct buffer *b, uint32_t count)
 {
     msgpack_pack_array(PACKER(b), count);
+}
+
+static void put_header(struct buffer *b, size_t begin, bool is_map)
+{
+    char header[HEADER_BYTES_MAX];
+    size_t end = b->size;
+    uint32_t count = 0;
+    for (size_t at = begin; at < end && !b->failed; count++) {
+        b->failed = msgpack_next(buffer_slice(b), &at).size == 0;
+    }
+    (is_map ? pack_map : pack_array)(b, is_map ? count / 2 : count);
+    if (!b->failed) {
+        size_t size = b->size - end;
+        memcpy(header, b->data + end, size);
+        memmove(b->data + begin + size, b->data + begin, end - begin);
+        memcpy(b->data + begin, header, size);
+    }
+}
+
+void pack_array_from(struct buffer *b, size_t begin)
+{
+    put_header(b, begin, false);
+}
+
+void pack_map_from(struct buffer *b, size_t begin)
+{
+    put_header(b, begin, true);
 }
 
 void pack_nil(struct buffer *b)

@@ -26,6 +26,12 @@ void pack_string(struct buffer *b, const char *text, size_t size);
 /** Like pack_string, for a C string. */
 void pack_name(struct buffer *b, const char *name);
 
+/* --- put a header before the values from `begin` on, if their number is not known in advance. A
+ * buffer that has no whole values there is failed afterwards --- */
+
+void pack_array_from(struct buffer *b, size_t begin);
+void pack_map_from(struct buffer *b, size_t begin);
+
 /* --- append a member of a map --- */
 
 void pack_text(struct buffer *b, const char *name, const char *text);

@@ -7,7 +7,6 @@
 #include "job/start/versions.h"
 #include "job/start/withdrawn.h"
 #include "pipeline/data/pack.h"
-#include "runtime/control/counted.h"
 
 static void add_values(struct buffer *b, const char *name, const struct named_texts *list)
 {
@@ -84,7 +83,7 @@ static void add_version(struct buffer *b, const struct source_text *s, uint32_t 
         pack_string(b, s->text, s->size);
         add_modules(b, &s->modules);
     }
-    counted_map(b, begin);
+    pack_map_from(b, begin);
 }
 
 static int add_list(const struct data_folder *d, const struct withdrawn *w, struct buffer *into,
@@ -103,7 +102,7 @@ static int add_list(const struct data_folder *d, const struct withdrawn *w, stru
         add_version(into, &text, i + 1u, false, w, i == 0 && has_before ? &before : NULL);
         source_text_deinit(&text);
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
     return rc == MILL_ENOENT ? 0 : rc;
 }
 

@@ -8,7 +8,6 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/pack.h"
-#include "runtime/control/counted.h"
 
 #define MINUTE_MS      60000
 #define TEXT_BYTES_MAX ((size_t)256 << 20)
@@ -42,7 +41,7 @@ static void add_choices(struct buffer *b, const struct identity_set *now,
             add_choice(b, OVERRIDE_WAS, names);
         }
     }
-    counted_list(b, begin);
+    pack_array_from(b, begin);
 }
 
 static void make_request(struct buffer *b, const struct job *now, const struct job *next)

@@ -9,7 +9,6 @@
 #include "cluster/kafka_committer.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/output/remote.h"
-#include "runtime/control/counted.h"
 
 /* In a cluster, an output that sends its rows with the epoch has no lane to a server.
  * @return NULL: the output has no counts */
@@ -138,5 +137,5 @@ void output_figures_pack(struct script_run *s, struct buffer *into)
             pack_output(s, &f, into);
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }

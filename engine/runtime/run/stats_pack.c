@@ -13,7 +13,6 @@
 #include "pipeline/source/source_report.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/stage/state_form.h"
-#include "runtime/control/counted.h"
 #include "runtime/run/stats.h"
 
 #define PARTITIONS_MAX 20 /* of a source, or an event time, that are shown */
@@ -179,7 +178,7 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     if (state != NULL) {
         pack_state(job, state, held.bytes, b);
     }
-    counted_map(b, begin);
+    pack_map_from(b, begin);
 }
 
 static void pack_operators(struct stats *s, const struct driver *d, struct buffer *into)
@@ -197,7 +196,7 @@ static void pack_operators(struct stats *s, const struct driver *d, struct buffe
             pack_operator(s, d, &c, id, into);
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 static void pack_step(const struct graph *g, uint32_t id, struct buffer *into)
@@ -246,7 +245,7 @@ static void pack_loops(const struct stats *s, const struct graph *g, struct buff
             pack_loop(g, &g->segments[i], &s->loops[i], into);
         }
     }
-    counted_list(into, begin);
+    pack_array_from(into, begin);
 }
 
 static void pack_unread(struct source *source, const struct source_count *left, struct buffer *b)
@@ -299,7 +298,7 @@ static void pack_source(struct stats *s, const struct driver *d, uint32_t index,
     }
     pack_name(b, "unread");
     pack_unread(source, &left, b);
-    counted_map(b, begin);
+    pack_map_from(b, begin);
 }
 
 static double or_zero(int64_t time_ms)
@@ -361,7 +360,7 @@ static void pack_event(struct stats *s, const struct job *job, uint32_t index,
         pack_partition(job, slowest[i], g->events[index].max_delay_ms, b);
     }
     stats_pack_basis(job, w, b);
-    counted_map(b, begin);
+    pack_map_from(b, begin);
 }
 
 /* A table's id is its path. Queries have no path, so the second query is "the query#2". */
@@ -400,7 +399,7 @@ static void pack_lookups(struct stats *s, const struct driver *d, struct buffer 
             pack_number(b, "failed", (double)server->failed);
         }
     }
-    counted_list(b, begin);
+    pack_array_from(b, begin);
 }
 
 static void pack_past(struct past *past, struct buffer *b)

@@ -1,7 +1,7 @@
 /* Goal: each operator's figures are what went through it, also where the engine does not count it.
  * Method: an epoch with records that each kind of operator loses. */
 #include "inspect_world.h"
-#include "runtime/control/counted.h"
+#include "pipeline/data/pack.h"
 #include "runtime/run/stats.h"
 
 static void figures_follow_the_records(void **state)
@@ -15,7 +15,7 @@ static void figures_follow_the_records(void **state)
                  ":reduce_by_key(function(a, b) return a + b end):to_stdout()");
     buffer_init(&answer, 100000);
     stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
-    counted_map(&answer, 0);
+    pack_map_from(&answer, 0);
     struct slice all = {answer.data, answer.size};
     struct slice operators = cell_find(all, "operators");
     assert_string_equal(looking_at(operators, 0, "out"), "4");
@@ -46,7 +46,7 @@ static void states_have_a_size_and_partitions_a_time(void **state)
                  ":tumbling('1h'):count():to_stdout()");
     buffer_init(&answer, 100000);
     stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
-    counted_map(&answer, 0);
+    pack_map_from(&answer, 0);
     struct slice all = {answer.data, answer.size};
     struct slice size = looking_find(cell_find(all, "operators"), 3, "state");
     assert_true(cell_of_msgpack(cell_find(size, "keys")).num == 2);
@@ -67,7 +67,7 @@ static void a_loop_for_several_readers_has_a_step(void **state)
                  "local s = job:text_file_stream('FOLDER/in') s:to_stdout() s:count():to_stdout()");
     buffer_init(&answer, 100000);
     stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
-    counted_map(&answer, 0);
+    pack_map_from(&answer, 0);
     struct slice loops = cell_find((struct slice){answer.data, answer.size}, "loops");
     uint32_t count = 0;
     struct slice steps = looking_find(loops, 0, "steps");
@@ -83,7 +83,7 @@ static void a_job_that_has_not_begun_has_none(void **state)
     assert_int_equal(run_open(x), 0);
     buffer_init(&answer, 100000);
     stats_pack(&x->runner.now->stats, &x->runner.now->driver, &answer);
-    counted_map(&answer, 0);
+    pack_map_from(&answer, 0);
     assert_true(msgpack_is_plain(answer.data, answer.size));
     buffer_deinit(&answer);
 }
