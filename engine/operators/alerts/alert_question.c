@@ -160,16 +160,13 @@ static int pack_alert(const struct query *q, const struct identity *i, struct bu
 static int pack_alerts(const struct query *q, struct buffer *into, struct error *e)
 {
     const struct identity_set *set = q->identities;
-    uint32_t count = 0;
-    for (uint32_t k = 0; k < set->count; k++) {
-        count += is_wanted(q, &set->items[k]);
-    }
-    pack_array(into, count);
+    size_t begin = into->size;
     int result = 0;
     for (uint32_t k = 0; k < set->count; k++) {
         int rc = is_wanted(q, &set->items[k]) ? pack_alert(q, &set->items[k], into, e) : 0;
         result = rc != 0 ? rc : result;
     }
+    pack_array_from(into, begin);
     return result;
 }
 
@@ -207,18 +204,15 @@ static bool is_other(const struct identity *i)
 static int pack_all(const struct query *q, struct buffer *into, struct error *e)
 {
     const struct identity_set *set = q->identities;
-    uint32_t count = 0;
-    for (uint32_t k = 0; k < set->count; k++) {
-        count += is_other(&set->items[k]);
-    }
     pack_map(into, 2);
     pack_name(into, "others");
-    pack_array(into, count);
+    size_t begin = into->size;
     for (uint32_t k = 0; k < set->count; k++) {
         if (is_other(&set->items[k])) {
             pack_name(into, set->items[k].identity);
         }
     }
+    pack_array_from(into, begin);
     pack_name(into, "alerts");
     return pack_alerts(q, into, e);
 }
