@@ -147,11 +147,6 @@ struct arena_block {
     size_t size; /* usable bytes after this header */
 };
 
-void arena_init(struct arena *a)
-{
-    *a = (struct arena){0};
-}
-
 static void free_blocks(struct arena_block *block)
 {
     while (block != NULL) {
@@ -164,7 +159,7 @@ static void free_blocks(struct arena_block *block)
 void arena_deinit(struct arena *a)
 {
     free_blocks(a->blocks);
-    arena_init(a);
+    *a = (struct arena){0};
 }
 
 void *arena_grow(struct arena *a, size_t size)

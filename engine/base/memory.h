@@ -72,7 +72,6 @@ struct arena {
     size_t bytes;               /**< handed out since the last reset */
 };
 
-void arena_init(struct arena *a);
 void arena_deinit(struct arena *a);
 /** A local arena that is freed at the end of its block: OWNED_ARENA arena = {0}; */
 #define OWNED_ARENA __attribute__((cleanup(arena_deinit))) struct arena

@@ -46,7 +46,7 @@ int job_begin_test(void **state)
     j->folder = folder_create();
     j->store = store_create_memory();
     j->before_ms = j->watermark_ms = WATERMARK_NONE;
-    arena_init(&j->arena);
+    j->arena = (struct arena){0};
     *state = j;
     return 0;
 }

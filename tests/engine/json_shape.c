@@ -213,8 +213,7 @@ static const char *found_differs(struct slice line, const struct slice *names, u
 {
     const char *differs = NULL;
     struct buffer *scratch = mill_buffer_create(2 * line.size);
-    struct arena arena;
-    arena_init(&arena);
+    struct arena arena = {0};
     for (uint32_t i = 0; i < count; i++) {
         if (!finds_the_same(line, names[i], tokens[i], scratch, &arena) ||
             !wants_the_same(line, names[i], tokens[i], &arena)) {

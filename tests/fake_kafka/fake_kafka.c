@@ -33,7 +33,7 @@ void fake_kafka_open(const struct fake_kafka_host *host, uint64_t seed)
     check(fake.host.now_us == NULL);
     check(kafka_load(&e) == 0);
     fake = (struct fake_world){*host, {.latency_us = 2 * MS}, .chance = seed};
-    arena_init(&fake.arena);
+    fake.arena = (struct arena){0};
     real = kafka;
     kafka = (struct kafka_functions){KAFKA_FUNCTIONS(USE_MISSING, missing_)};
     keep_pure_functions();

@@ -27,9 +27,8 @@ static void read_form(const char *type, struct slice body)
 
 static void read_batch(struct slice batch)
 {
-    struct arena arena;
+    struct arena arena = {0};
     size_t size = batch.size;
-    arena_init(&arena);
     const struct request_list *list = requests_unpack(&batch, &arena);
     check(batch.size <= size && requests_find(list, batch.size).size == 0);
     check(requests_find(list, 0).size <= size);

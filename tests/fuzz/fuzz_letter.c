@@ -6,10 +6,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct letter l;
     struct slice line;
-    arena_init(&arena);
     for (struct slice rest = {(const char *)data, size}; letter_next_line(&rest, &line);) {
         OWNED_BUFFER packed = {.max = 16 * size + 64};
         size_t used = 0;

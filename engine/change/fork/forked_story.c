@@ -2,6 +2,7 @@
 
 #include "pipeline/script/story/story_events.h"
 #include "pipeline/script/story/story_log.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 
 /* What the parent knows of a key in an operator. */
@@ -68,7 +69,7 @@ static int send_states(struct forked_story *s, struct forked_out *out, const str
     int rc = 0;
     for (uint32_t i = 0; i < job->identities.count; i++) {
         const struct identity *member = &job->identities.items[i];
-        bool is_shown = state_view_has(member) && !state_view_is_cache(member);
+        bool is_shown = state_form_is_listed(member) && !state_view_is_cache(member);
         for (uint32_t key = 0; rc == 0 && is_shown && story_log_key(key).size > 0; key++) {
             rc = send_state(s, out, job, member, key, e);
         }

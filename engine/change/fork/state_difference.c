@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/key.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 
 #define PROGRESS_KEYS 1024
@@ -14,7 +15,7 @@
 
 static bool is_compared(const struct identity *member)
 {
-    return state_view_has(member) && !state_view_is_cache(member);
+    return state_form_is_listed(member) && !state_view_is_cache(member);
 }
 
 static bool starts_empty(const struct fork_script *script, const struct identity *member)
@@ -190,8 +191,8 @@ int state_difference_count(struct state_difference *d, const struct state_differ
                            struct error *e)
 {
     check(d->states == NULL);
-    int rc = state_view_identities(d->stores[0], &d->identities[0], e);
-    rc = rc == 0 ? state_view_identities(d->stores[1], &d->identities[1], e) : rc;
+    int rc = state_subject_identities(d->stores[0], &d->identities[0], e);
+    rc = rc == 0 ? state_subject_identities(d->stores[1], &d->identities[1], e) : rc;
     if (rc != 0) {
         return rc;
     }

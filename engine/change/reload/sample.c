@@ -6,6 +6,7 @@
 #include "change/reload/candidate.h"
 #include "change/reload/trial.h"
 #include "job/start/state_changes.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 #include "runtime/run/recent_file.h"
 
@@ -65,7 +66,7 @@ static void inspect(void *context, const struct driver *d)
                                            : state_changes_predecessor(s->job, i);
         const struct identity *state =
             identity_named(&d->job->identities, IDENTITY_STATE, named->identity);
-        if (state != NULL && state_view_has(state)) {
+        if (state != NULL && state_form_is_listed(state)) {
             const struct graph_stage *stage = &s->job->graph->stages[i];
             uint64_t out = d->commit.results.counts.heads[state->index].out;
             s->has_unseen[i] = s->batch_count > 0 && s->keys[i] == 0 && out > 0 &&

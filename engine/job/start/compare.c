@@ -19,7 +19,7 @@
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote_notes.h"
 #include "pipeline/stage/migration.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 
 #define META_BYTES_MAX ((size_t)256 << 20)
 
@@ -167,7 +167,7 @@ static void check_migrations(struct job *job)
         struct identity *i = &before->items[k];
         if (i->version_before > 0) {
             struct migration_progress p =
-                migration_read_progress(job->data->store, i->number, i->version, 0);
+                migration_read_shards(job->data->store, i->number, i->version, 0, SHARDS_ALL);
             i->changed_percent = (uint8_t)p.percent;
             i->has_failed = p.failed > 0;
         }
@@ -397,7 +397,7 @@ static int match_with_catalog(struct job *job, struct error *e)
 static int compare_members(struct job *job, struct error *e)
 {
     struct job_changes *changes = &job->changes;
-    int rc = state_view_identities(job->data->store, &job->changes.before, e);
+    int rc = state_subject_identities(job->data->store, &job->changes.before, e);
     bool is_recalled = false;
     check_migrations(job);
     if (rc == 0 && job->options.basis.catalog != NULL) {
@@ -418,7 +418,7 @@ static int compare_members(struct job *job, struct error *e)
 /* A fork has neither the job's logs nor its outputs, so it cannot tell what may be forgotten. */
 static int compare_recorded_members(struct job *job, struct error *e)
 {
-    int rc = state_view_identities(job->data->store, &job->changes.before, e);
+    int rc = state_subject_identities(job->data->store, &job->changes.before, e);
     check_migrations(job);
     bool is_recalled = rc == 0 && stored_lineages_recall(job);
     bool is_decided = job->changes.is_decided;

@@ -101,7 +101,7 @@ static bool has_memory(const struct deciding *d)
 
 static bool has_no_keys(const struct job *job, const struct identity *old)
 {
-    if (!state_view_has(old)) {
+    if (!state_form_is_listed(old)) {
         return false;
     }
     struct state_entry entry;

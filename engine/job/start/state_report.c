@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "job/start/state_changes.h"
 #include "pipeline/flow/state_memory.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 
 #define COUNTED_KEYS_MAX 20000 /* beyond these, the key groups that they fill give an estimate */
@@ -48,7 +49,8 @@ static void add_key_count(const struct job *job, const struct identity *old, str
     struct error ignored;
     uint64_t count = 0;
     uint64_t groups = 1;
-    struct state_view *view = state_view_has(old) ? state_view_open(job->data->store, old) : NULL;
+    struct state_view *view =
+        state_form_is_listed(old) ? state_view_open(job->data->store, old) : NULL;
     while (view != NULL && count < COUNTED_KEYS_MAX &&
            state_view_next(view, &entry, &ignored) == 1) {
         groups = bytes_get_u16(entry.place.data) + 1u;

@@ -8,7 +8,7 @@
 #include "job/start/versions.h"
 #include "pipeline/script/recall.h"
 #include "pipeline/stage/changes/ledger_note.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 
 enum last_script { LAST_IS_SAME, LAST_IS_LOADED, LAST_IS_UNKNOWN };
 
@@ -164,7 +164,7 @@ void stored_lineages_inherit(struct job *job)
         return;
     }
     OWNED_IDENTITIES stored = {0}; /* changes.before may have recalled lineages by now */
-    if (state_view_identities(job->data->store, &stored, NULL) == 0 && stored.count > 0) {
+    if (state_subject_identities(job->data->store, &stored, NULL) == 0 && stored.count > 0) {
         mark_ledgers(job, &stored);
     }
 }

@@ -214,7 +214,7 @@ static void sort_and_trim(struct chart *c)
     qsort_r(c->rows, c->count, sizeof *c->rows, by_rank, c);
     struct arena old = c->texts;
     uint32_t count = c->count;
-    arena_init(&c->texts);
+    c->texts = (struct arena){0};
     c->bytes = c->count = 0;
     keep_first(c, count);
     arena_deinit(&old);

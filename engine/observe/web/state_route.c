@@ -8,7 +8,7 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/data/url_text.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 
 #define PATH_HEAD     "/state/"
 #define LIMIT_DEFAULT 100
@@ -194,7 +194,7 @@ static void list_operators(const struct job *job, struct http_call *call)
     (void)!buffer_append_text(&json, "{\"operators\":[");
     for (uint32_t i = 0; i < job->identities.count; i++) {
         const struct identity *member = &job->identities.items[i];
-        if (state_view_has(member)) {
+        if (state_form_is_listed(member)) {
             (void)!buffer_append_text(&json, separator);
             mill_json_string(&json, member->identity, strlen(member->identity));
             separator = ",";

@@ -10,6 +10,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/pack.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 
 #define TEXT_BYTES_MAX  (64 * KIB)
@@ -198,7 +199,7 @@ static int pack_for_page(const struct job *job, uint32_t shards, struct buffer *
 
 static bool is_other(const struct identity *i)
 {
-    return state_view_has(i) && !is_alert(i);
+    return state_form_is_listed(i) && !is_alert(i);
 }
 
 static int pack_all(const struct query *q, struct buffer *into, struct error *e)
@@ -232,7 +233,7 @@ static int answer_stored(const struct data_folder *d, struct slice request, stru
     struct query q = query_of_request(request);
     q.store = d->store;
     q.identities = &set;
-    int rc = state_view_identities(d->store, &set, e);
+    int rc = state_subject_identities(d->store, &set, e);
     /* An instance that has stopped has no keys: others have taken them. */
     if (rc == 0 && state_view_is_of_cluster(d->store)) {
         q.store = NULL;

@@ -449,7 +449,7 @@ static int run_slice(struct joins *w, struct join_key *k, double from_ms, struct
     rc = rc == 0 ? give_lonely(w, k->key, until_ms, e) : rc;
     rc = rc == 0 ? stage_chunk_flush(w->c, e) : rc;
     struct arena old = w->large.values;
-    arena_init(&w->large.values);
+    w->large.values = (struct arena){0};
     rc = rc == 0 ? join_keep_pass(&w->keep, until_ms, &w->large.values, e) : rc;
     arena_deinit(&old);
     return rc;

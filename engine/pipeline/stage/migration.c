@@ -169,12 +169,6 @@ static uint32_t groups_done(const struct position *p, uint32_t shard)
     return area == AREA_VALUE ? bytes_get_u16(p->next.data + 2) - first_group_of_shard(shard) : 0;
 }
 
-struct migration_progress migration_read_progress(struct store *store, uint16_t operator_number,
-                                                  uint16_t version, uint64_t script)
-{
-    return migration_read_shards(store, operator_number, version, script, SHARDS_ALL);
-}
-
 struct migration_progress migration_read_shards(struct store *store, uint16_t operator_number,
                                                 uint16_t version, uint64_t script, uint32_t shards)
 {

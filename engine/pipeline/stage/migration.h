@@ -15,7 +15,7 @@
  * A state for which `migrate` fails stays as it is, and the scan goes on. Another script may do
  * better, so the scan begins again with a new script.
  *
- * @thread the host's worker; migration_read_progress: the coordinator
+ * @thread the host's worker; migration_read_shards: the coordinator
  */
 #pragma once
 
@@ -60,9 +60,7 @@ struct migration_progress {
 /**
  * @param version what the states become
  * @param script hash of the text that runs now; 0: use the script that ran last
+ * @param shards with none, the scan counts as over
  */
-struct migration_progress migration_read_progress(struct store *store, uint16_t operator_number,
-                                                  uint16_t version, uint64_t script);
-/** Like migration_read_progress, for the given shards. With no shards, the scan counts as over. */
 struct migration_progress migration_read_shards(struct store *store, uint16_t operator_number,
                                                 uint16_t version, uint64_t script, uint32_t shards);

@@ -111,6 +111,7 @@ const struct identity *state_form_find(const struct identity_set *set, struct sl
 /**
  * Reads the members of the job that wrote a store. The set is empty if no batch was committed.
  * @param set out, also after a failure
+ * @return 0, MILL_ECORRUPT, MILL_EIO
  */
 int state_subject_identities(struct store *store, struct identity_set *set, struct error *e);
 /** @param member  has a form. state_subject_deinit is needed in any case */

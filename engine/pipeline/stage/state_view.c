@@ -22,19 +22,9 @@ struct state_view {
     struct buffer value;
 };
 
-int state_view_identities(struct store *store, struct identity_set *set, struct error *e)
-{
-    return state_subject_identities(store, set, e);
-}
-
-bool state_view_has(const struct identity *member)
-{
-    return state_form_is_listed(member);
-}
-
 bool state_view_is_cache(const struct identity *member)
 {
-    return state_view_has(member) && state_form_of(member)->is_cache;
+    return state_form_is_listed(member) && state_form_of(member)->is_cache;
 }
 
 struct state_view *state_view_open(struct store *store, const struct identity *member)

@@ -27,15 +27,6 @@ struct state_entry {
 struct state_view;
 
 /**
- * Reads the members of the job that wrote a store. The set is empty if no batch was committed.
- * @param set out, also after a failure.
- * @return 0, MILL_ECORRUPT, MILL_EIO
- */
-int state_view_identities(struct store *store, struct identity_set *set, struct error *e);
-
-/** Whether a member is an operator of the script that has state. */
-bool state_view_has(const struct identity *member);
-/**
  * Whether a member's state is only a cache, such as a lookup's, which may differ between two
  * correct runs.
  */

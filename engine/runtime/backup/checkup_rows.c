@@ -12,7 +12,7 @@
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/kept_rows.h"
 #include "pipeline/source/received/receiver_scan.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/state/meta.h"
 #include "runtime/backup/checkup_steps.h"
 
@@ -184,7 +184,7 @@ static int read_log(const struct reading *r, const struct identity *source, stru
 static int read_logs(const struct reading *r, struct error *e)
 {
     OWNED_IDENTITIES set = {0};
-    int rc = state_view_identities(r->env.store, &set, e);
+    int rc = state_subject_identities(r->env.store, &set, e);
     for (uint32_t i = 0; i < set.count && rc == 0; i++) {
         const struct identity *member = &set.items[i];
         rc = member->category == IDENTITY_SOURCE && member->is_present ? read_log(r, member, e) : 0;

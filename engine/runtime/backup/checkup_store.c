@@ -10,6 +10,7 @@
 #include "job/start/withdrawn.h"
 #include "pipeline/output/batch_ids.h"
 #include "pipeline/output/published_epoch.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 #include "pipeline/state/meta.h"
 #include "pipeline/state/store_folder.h"
@@ -218,10 +219,10 @@ static int read_state(struct checkup *c, struct store *store, const struct ident
 static int read_states(struct checkup *c, struct store *store, struct error *e)
 {
     OWNED_IDENTITIES set = {0};
-    int rc = state_view_identities(store, &set, e);
+    int rc = state_subject_identities(store, &set, e);
     progress_begin(c->progress, "decoding the state", 0);
     for (uint32_t i = 0; i < set.count && rc == 0; i++) {
-        rc = state_view_has(&set.items[i]) ? read_state(c, store, &set.items[i], e) : 0;
+        rc = state_form_is_listed(&set.items[i]) ? read_state(c, store, &set.items[i], e) : 0;
     }
     return rc;
 }

@@ -197,8 +197,7 @@ static void an_arena_gives_aligned_memory_that_stays(void **state)
     (void)state;
     enum { COUNT = 20000 };
     static char *pieces[COUNT];
-    struct arena a;
-    arena_init(&a);
+    struct arena a = {0};
     for (int i = 0; i < COUNT; i++) {
         size_t size = (size_t)i % 37 + 1;
         pieces[i] = arena_alloc(&a, size);
@@ -217,8 +216,7 @@ static void an_arena_gives_aligned_memory_that_stays(void **state)
 static void a_piece_larger_than_a_block_has_its_own(void **state)
 {
     (void)state;
-    struct arena a;
-    arena_init(&a);
+    struct arena a = {0};
     char *small = arena_copy(&a, "small", 6);
     char *large = arena_alloc(&a, 1000000);
     memset(large, 'x', 1000000);
@@ -230,8 +228,7 @@ static void a_piece_larger_than_a_block_has_its_own(void **state)
 static void a_block_for_one_large_piece_does_not_stay(void **state)
 {
     (void)state;
-    struct arena a;
-    arena_init(&a);
+    struct arena a = {0};
     (void)arena_alloc(&a, 100);
     arena_reset(&a);
     assert_non_null(a.blocks);
@@ -245,8 +242,7 @@ static void a_block_for_one_large_piece_does_not_stay(void **state)
 static void nothing_from_a_new_arena_is_a_valid_pointer(void **state)
 {
     (void)state;
-    struct arena a;
-    arena_init(&a);
+    struct arena a = {0};
     char *p = arena_alloc(&a, 0);
     assert_non_null(p);
     p = arena_copy(&a, "", 0);
@@ -257,8 +253,7 @@ static void nothing_from_a_new_arena_is_a_valid_pointer(void **state)
 static void an_arena_that_is_reset_keeps_a_block(void **state)
 {
     (void)state;
-    struct arena a;
-    arena_init(&a);
+    struct arena a = {0};
     arena_reset(&a);
     uint64_t before = 0;
     for (int round = 0; round < 4; round++) {

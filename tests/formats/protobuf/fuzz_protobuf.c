@@ -23,9 +23,8 @@ static void check_cells(struct slice definition, struct slice payload, struct sl
 {
     struct decoder *d =
         format_protobuf.create_decoder(&(struct format_options){.prepared = definition});
-    struct arena arena;
+    struct arena arena = {0};
     struct mill_cursor c;
-    arena_init(&arena);
     check(mill_json_begin(&c, json.data, json.size));
     for (struct json_item item; json_next_item(&c, &item);) {
         struct mill_cell wanted = json_cell(item.value, &arena);

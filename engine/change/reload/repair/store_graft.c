@@ -1,7 +1,7 @@
 #include "change/reload/repair/store_graft.h"
 
 #include "pipeline/flow/watermark.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/state/epoch_record.h"
 #include "pipeline/state/keys.h"
 #include "pipeline/state/meta.h"
@@ -84,7 +84,7 @@ static int copy_watermark(struct graft *g, const struct rebuild_scope *scope,
 static int take_histories(struct store *fork, struct rebuild_plan *plan, struct error *e)
 {
     OWNED_IDENTITIES built = {0};
-    int rc = state_view_identities(fork, &built, e);
+    int rc = state_subject_identities(fork, &built, e);
     for (uint32_t k = 0; k < plan->members.count && rc == 0; k++) {
         struct identity *i = &plan->members.items[k];
         const struct identity *b = identity_numbered(&built, IDENTITY_STATE, i->number);

@@ -6,7 +6,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "pipeline/flow/identity.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/state/meta.h"
 
 #define BLOCK_BYTES     (4 * MIB)
@@ -113,7 +113,7 @@ static int merge_graph(struct store *store, struct slice of_job, struct store_ba
 {
     OWNED_IDENTITIES job = {0};
     OWNED_IDENTITIES fork = {0};
-    int rc = state_view_identities(store, &fork, e);
+    int rc = state_subject_identities(store, &fork, e);
     rc = rc == 0 ? identity_set_decode(of_job, &job, e) : rc;
     return rc == 0 ? put_graph(&job, &fork, batch, e) : rc;
 }

@@ -11,7 +11,7 @@
 #include "pipeline/output/remote.h"
 #include "pipeline/output/remotes.h"
 #include "pipeline/output/row_view.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/state/meta.h"
 
 #define FILE_BYTES_MAX ((size_t)1 << 30)
@@ -144,7 +144,7 @@ static int add_manifest(void *context, const struct manifest *m, struct error *e
 
 static int read_members(struct listing *l, struct error *e)
 {
-    int rc = state_view_identities(l->data->store, &l->members, e);
+    int rc = state_subject_identities(l->data->store, &l->members, e);
     l->outputs = memory_zero(l->members.count + 1, sizeof *l->outputs);
     for (uint32_t i = 0; i < l->members.count; i++) {
         l->outputs[i].file.fd = -1;

@@ -3,7 +3,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/stage/migration.h"
-#include "pipeline/stage/state_view.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/state/meta.h"
 
 /* Only the votes can say that a migration is over. The instance's shards give an estimate. */
@@ -114,7 +114,7 @@ void catalog_store_find_backs(struct job *job)
 int catalog_store_reserve(const struct job *job, struct error *e)
 {
     OWNED_IDENTITIES stored = {0};
-    int rc = state_view_identities(job->data->store, &stored, e);
+    int rc = state_subject_identities(job->data->store, &stored, e);
     uint32_t count = stored.count;
     for (uint32_t k = 0; k < job->identities.count && rc == 0; k++) {
         const struct identity *i = &job->identities.items[k];

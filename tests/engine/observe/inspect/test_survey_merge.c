@@ -18,11 +18,10 @@ static char *as_json(struct arena *arena, const char *text)
 
 static void merges(merge_fn merge, uint32_t limit, const char *a, const char *b, const char *wanted)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct survey_answers all = {.count = 2};
     OWNED_BUFFER merged = {.max = 1000};
     OWNED_BUFFER json = {.max = 1000};
-    arena_init(&arena);
     for (uint32_t i = 0; i < all.count; i++) {
         OWNED_BUFFER body = {.max = 1000};
         const char *text = as_json(&arena, i == 0 ? a : b);

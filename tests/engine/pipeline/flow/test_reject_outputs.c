@@ -11,7 +11,7 @@ static struct graph graph_with(bool has_windows, enum on_late late, struct arena
     stages[0].event_count = has_windows;
     struct graph g = {.outputs = &output, .output_count = 1, .stages = stages, .stage_count = 1};
     g.options.late = late;
-    arena_init(arena);
+    *arena = (struct arena){0};
     reject_outputs_add(&g, arena);
     return g;
 }

@@ -79,8 +79,7 @@ static void fields_may_change_under_the_names(void **state)
     struct slice name = {"n", 1};
     struct mill_cell cell = {.kind = MILL_EMPTY};
     struct mill_cell *column = &cell;
-    struct arena arena;
-    arena_init(&arena);
+    struct arena arena = {0};
     decoder_want(d, &name, 1);
     assert_int_equal(named_decoder_read(d, (struct slice){"a1b", 3}, &column, 0, &arena),
                      DECODER_RECORD);

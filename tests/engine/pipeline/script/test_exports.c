@@ -62,9 +62,8 @@ static void removing_what_is_not_there_changes_nothing(void **state)
 static void bytes_are_copied_and_marked_when_they_are_others(void **state)
 {
     (void)state;
-    struct arena arena;
+    struct arena arena = {0};
     struct mill_group g = {.count = 1};
-    arena_init(&arena);
     assert_int_equal(pack(&g, &arena, "\x91\x01", 2), 0);
     assert_true(g.changed == 1 && g.after.kind == MILL_PACKED && g.after.len == 2);
     assert_memory_equal(g.after.ptr, "\x91\x01", 2);
@@ -97,10 +96,9 @@ static void a_group_follows_the_last_that_changed_the_state(void **state)
 static void a_value_that_did_not_fit_is_refused(void **state)
 {
     (void)state;
-    struct arena arena;
+    struct arena arena = {0};
     struct mill_group g = {.count = 1};
     struct buffer b;
-    arena_init(&arena);
     buffer_init(&b, LIMIT_STATE_VALUE_BYTES_MAX + 10);
     assert_int_equal(buffer_reserve(&b, LIMIT_STATE_VALUE_BYTES_MAX + 1), 0);
     memset(b.data, 0, LIMIT_STATE_VALUE_BYTES_MAX + 1);

@@ -59,7 +59,7 @@ static uint32_t count_version(struct job_world *j, uint16_t version)
 
 static struct migration_progress look(struct job_world *j, uint64_t script)
 {
-    return migration_read_progress(j->store, 1, 2, script);
+    return migration_read_shards(j->store, 1, 2, script, SHARDS_ALL);
 }
 
 static void each_epoch_changes_some_states(void **state)
@@ -124,8 +124,8 @@ static void a_migration_to_another_version_has_not_begun(void **state)
     job_make(j, NEW_FORM("return {old}"));
     job_epoch(j, "[]");
     assert_true(look(j, SCRIPT).is_over);
-    assert_false(migration_read_progress(j->store, 1, 3, SCRIPT).is_over);
-    assert_int_equal(migration_read_progress(j->store, 1, 3, SCRIPT).percent, 0);
+    assert_false(migration_read_shards(j->store, 1, 3, SCRIPT, SHARDS_ALL).is_over);
+    assert_int_equal(migration_read_shards(j->store, 1, 3, SCRIPT, SHARDS_ALL).percent, 0);
 }
 
 /* How many parts of windows have a version. */

@@ -115,8 +115,7 @@ static uint32_t count_walked(struct fixture *x)
     }
     struct store_lookup l = {STORE_STATE, x->keys, ASKED, NULL, found};
     struct store_asked asked = {ASKED, places, keys, sizes};
-    struct arena copies;
-    arena_init(&copies);
+    struct arena copies = {0};
     uint32_t count = store_neighbors_find(x->disk, &l, &asked, &copies);
     arena_deinit(&copies);
     return count;

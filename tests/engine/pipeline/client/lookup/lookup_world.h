@@ -59,9 +59,8 @@ static inline void assert_asked(struct asker *asker, const char *const *cases)
 {
     struct slice keys[32];
     struct answer answers[32];
-    struct arena arena;
+    struct arena arena = {0};
     uint32_t count = 0;
-    arena_init(&arena);
     for (const char *const *c = cases; *c != NULL; c += 2) {
         keys[count++] = key_of(*c, &arena);
     }

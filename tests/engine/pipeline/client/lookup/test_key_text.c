@@ -7,9 +7,8 @@ typedef const char *(*fill_fn)(const char *, struct slice, struct arena *, struc
 /* @param wanted  the text, or "!" and a part of the reason */
 static void assert_filled(fill_fn fill, const char *template, const char *key, const char *wanted)
 {
-    struct arena arena;
+    struct arena arena = {0};
     OWNED_BUFFER text = {.max = KEY_TEXT_BYTES_MAX};
-    arena_init(&arena);
     const char *wrong = fill(template, key_of(key, &arena), &arena, &text);
     if (*wanted == '!') {
         assert_non_null(wrong);

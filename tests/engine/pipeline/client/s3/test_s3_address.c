@@ -8,10 +8,9 @@
 /* @param wanted  NULL: it is refused */
 static void expect(const char *url, struct s3_server server, const char *key, const char *wanted)
 {
-    struct arena arena;
+    struct arena arena = {0};
     struct s3_address a;
     struct error e = {0};
-    arena_init(&arena);
     assert_int_equal(s3_address_find(&a, url, &server, &arena, &e),
                      wanted != NULL ? 0 : MILL_EINVAL);
     assert_null(strstr(e.message, "hunter2"));

@@ -12,10 +12,9 @@ static bool read_text(const char *line, struct arena *arena, struct letter *l)
 static void a_letter_has_its_record_and_route(void **state)
 {
     (void)state;
-    struct arena arena;
+    struct arena arena = {0};
     struct letter a;
     struct letter b;
-    arena_init(&arena);
     assert_true(read_text("{\"operator\":\"map\",\"retry\":{\"id\":\"s/map\",\"branch\":[1,2]},"
                           "\"reason\":\"x\",\"element\":[4],\"record_base64\":\"/2I=\"}",
                           &arena, &a));

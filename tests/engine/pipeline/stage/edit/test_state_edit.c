@@ -3,6 +3,7 @@
  * jobs make. */
 #include "base/text.h"
 #include "pipeline/stage/edit/edit_world.h"
+#include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 #include "testing.h"
 
@@ -14,7 +15,7 @@ static int edit(struct store *store, const char *text, struct error *e)
 static struct state_view *open_view(struct store *store, const char *name)
 {
     struct identity_set set;
-    assert_int_equal(state_view_identities(store, &set, NULL), 0);
+    assert_int_equal(state_subject_identities(store, &set, NULL), 0);
     struct state_view *v = state_view_open(store, identity_named(&set, IDENTITY_STATE, name));
     identity_set_deinit(&set);
     return v;
