@@ -75,6 +75,18 @@ int file_write(int fd, const void *bytes, size_t size, uint64_t offset)
     return 0;
 }
 
+int file_write_stream(int fd, const void *bytes, size_t size)
+{
+    for (size_t at = 0; at < size;) {
+        ssize_t n = write(fd, (const char *)bytes + at, size - at);
+        if (n < 0 && errno != EINTR) {
+            return MILL_EIO;
+        }
+        at += n > 0 ? (size_t)n : 0;
+    }
+    return 0;
+}
+
 /* Whether an errno means that this file system does not support the call. */
 static bool is_unknown(int why)
 {

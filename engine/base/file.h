@@ -27,6 +27,9 @@ size_t file_read_text(const char *path, char *text, size_t size);
 int file_write(int fd, const void *bytes, size_t size, uint64_t offset)
     __attribute__((warn_unused_result));
 
+/** Write all bytes to a descriptor that blocks, such as a pipe. @return 0, or MILL_EIO and errno */
+int file_write_stream(int fd, const void *bytes, size_t size) __attribute__((warn_unused_result));
+
 /** Whether an errno of link() or symlink() says that there can be no such link here. */
 bool file_has_no_links(int why);
 

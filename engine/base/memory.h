@@ -121,6 +121,13 @@ static inline char *arena_text(struct arena *a, const char *text)
     return text == NULL ? NULL : arena_copy(a, text, strlen(text) + 1);
 }
 
+/** Move a C string from the heap into the arena. @param text  is freed */
+static inline char *arena_take(struct arena *a, char *text)
+{
+    OWNED char *taken = text;
+    return arena_text(a, taken);
+}
+
 /**
  * Free all blocks but the newest, so that a steady load allocates nothing. The newest block is
  * freed too if it is larger than 1 MiB.

@@ -74,19 +74,12 @@ static char *name_instance(const struct data_folder *data)
     return text_format("%s-%08" PRIx32, host, (uint32_t)hash);
 }
 
-static const char *keep(struct arena *arena, char *text)
-{
-    const char *kept = arena_text(arena, text);
-    memory_free(text);
-    return kept;
-}
-
 void cluster_name_share(struct share *share, const struct settings *settings, struct arena *arena)
 {
     const char *id = settings_text(settings, "id");
-    share->label = keep(arena, text_format("cluster %s", id));
-    share->prefix = keep(arena, text_format("tidemill-%s", id));
-    share->repartition = keep(arena, text_format("%s-repartition", share->prefix));
+    share->label = arena_take(arena, text_format("cluster %s", id));
+    share->prefix = arena_take(arena, text_format("tidemill-%s", id));
+    share->repartition = arena_take(arena, text_format("%s-repartition", share->prefix));
     share->settings = settings_copy(settings, arena);
 }
 
@@ -108,7 +101,7 @@ int cluster_open(struct cluster **result, struct data_folder *data, struct job_o
     }
     struct cluster *c = *result = memory_zero(1, sizeof *c);
     cluster_name_share(&c->share, settings, &c->arena);
-    c->share.instance = keep(&c->arena, name_instance(data));
+    c->share.instance = arena_take(&c->arena, name_instance(data));
     c->share.is_stopped = &c->is_stopped;
     kafka_committer_init(&c->committer, &c->share);
     c->committer.forwarders = forwarders_create(&c->share, data);

@@ -7,6 +7,7 @@
 
 #include <lauxlib.h>
 
+#include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
 #include "command/outcome.h"
@@ -180,15 +181,11 @@ struct target {
 static int write_lines(void *context, struct slice lines, struct error *e)
 {
     const struct target *t = context;
-    while (lines.size > 0) {
-        ssize_t done = write(t->fd, lines.data, lines.size);
-        if (done < 0 && errno != EINTR) {
-            return errno == EPIPE ? error_set(e, MILL_EPIPE, "%s", error_text(MILL_EPIPE))
-                                  : error_set_system(e, errno, "cannot write %s", t->path);
-        }
-        lines = slice_after(lines, done > 0 ? (size_t)done : 0);
+    if (file_write_stream(t->fd, lines.data, lines.size) == 0) {
+        return 0;
     }
-    return 0;
+    return errno == EPIPE ? error_set(e, MILL_EPIPE, "%s", error_text(MILL_EPIPE))
+                          : error_set_system(e, errno, "cannot write %s", t->path);
 }
 
 static int open_target(struct target *t, struct error *e)

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/file.h"
 
 #define READ_BYTES ((size_t)256 << 10)
 
@@ -19,12 +20,8 @@ void wire_add(struct buffer *out, struct wire_head head, struct slice bytes)
 int wire_flush(int fd, struct buffer *out, struct error *e)
 {
     int rc = out->failed ? error_set(e, MILL_ELIMIT, "a message of a fork is too large") : 0;
-    for (size_t at = 0; at < out->size && rc == 0;) {
-        ssize_t n = write(fd, out->data + at, out->size - at);
-        if (n < 0 && errno != EINTR) {
-            rc = error_set(e, MILL_EPIPE, "the other side of a fork has ended");
-        }
-        at += n > 0 ? (size_t)n : 0;
+    if (rc == 0 && file_write_stream(fd, out->data, out->size) != 0) {
+        rc = error_set(e, MILL_EPIPE, "the other side of a fork has ended");
     }
     buffer_clear(out);
     return rc;

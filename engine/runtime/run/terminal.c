@@ -1,9 +1,9 @@
 #include "runtime/run/terminal.h"
 
-#include <errno.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/file.h"
 #include "runtime/run/log_queue.h"
 
 struct stream {
@@ -32,14 +32,7 @@ static bool write_all(int fd, struct slice text)
         log_queue_write(text, false);
         return true;
     }
-    for (size_t at = 0; at < text.size;) {
-        ssize_t n = write(fd, text.data + at, text.size - at);
-        if (n < 0 && errno != EINTR) {
-            return false;
-        }
-        at += n > 0 ? (size_t)n : 0;
-    }
-    return true;
+    return file_write_stream(fd, text.data, text.size) == 0;
 }
 
 static ssize_t write_stream(void *cookie, const char *bytes, size_t size)

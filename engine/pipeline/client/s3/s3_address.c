@@ -12,14 +12,6 @@ static bool has_only(const char *text, const char *letters)
     return *text != '\0' && text[strspn(text, letters)] == '\0';
 }
 
-/* @param text  taken */
-static const char *keep(struct arena *arena, char *text)
-{
-    const char *kept = arena_text(arena, text);
-    memory_free(text);
-    return kept;
-}
-
 static int size_without_slashes(struct slice path)
 {
     while (path.size > 0 && path.data[path.size - 1] == '/') {
@@ -36,9 +28,9 @@ static int split_url(struct s3_address *a, const char *url, struct arena *arena,
     const char *prefix = end + strspn(end, "/");
     int size = size_without_slashes(slice_of(prefix));
     const char *slash = size > 0 ? "/" : "";
-    a->bucket = keep(arena, memory_copy(bucket, (size_t)(end - bucket)));
-    a->prefix = keep(arena, text_format("%.*s%s", size, prefix, slash));
-    a->url = keep(arena, text_format(S3_SCHEME "%s%s%.*s", a->bucket, slash, size, prefix));
+    a->bucket = arena_take(arena, memory_copy(bucket, (size_t)(end - bucket)));
+    a->prefix = arena_take(arena, text_format("%.*s%s", size, prefix, slash));
+    a->url = arena_take(arena, text_format(S3_SCHEME "%s%s%.*s", a->bucket, slash, size, prefix));
     if (!has_only(a->bucket, NAME_LETTERS ".") || *a->bucket == '.') {
         return error_set(
             e, MILL_EINVAL,
@@ -80,12 +72,14 @@ int s3_address_find(struct s3_address *a, const char *url, const struct s3_serve
     }
     const char *path = strchrnul(u.host.data, '/');
     bool in_host = is_in_host(server, a->bucket);
-    a->region = keep(arena, memory_text(server->region));
-    a->host = keep(arena, text_format("%s%s%.*s", in_host ? a->bucket : "", in_host ? "." : "",
+    a->region = arena_take(arena, memory_text(server->region));
+    a->host =
+        arena_take(arena, text_format("%s%s%.*s", in_host ? a->bucket : "", in_host ? "." : "",
                                       (int)(path - u.host.data), u.host.data));
-    a->origin = keep(arena, text_format("%.*s://%s", (int)u.scheme.size, u.scheme.data, a->host));
-    a->root = keep(arena, text_format("%.*s%s%s", size_without_slashes(u.path), path,
-                                      in_host ? "" : "/", in_host ? "" : a->bucket));
+    a->origin =
+        arena_take(arena, text_format("%.*s://%s", (int)u.scheme.size, u.scheme.data, a->host));
+    a->root = arena_take(arena, text_format("%.*s%s%s", size_without_slashes(u.path), path,
+                                            in_host ? "" : "/", in_host ? "" : a->bucket));
     return 0;
 }
 
