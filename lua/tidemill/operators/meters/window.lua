@@ -13,7 +13,7 @@ local usual = require "tidemill.api.aggregates"
 
 local M = {}
 
-local GAP_DEFAULT, GAP_MAX = 3600 * 1000, 36500 * 24 * 3600 * 1000
+local GAP_DEFAULT, GAP_MAX = 3600 * 1000, units.WINDOW_MAX
 local PANES_MAX = 100000 -- that one interval can cross
 local COLUMNS_MAX = 48 -- LIMIT_AGGREGATES_MAX, without the two that columns.lua adds
 local PANES_OF_UNITS = { day = 23 * 3600 * 1000, week = 6 * 86400000, month = 27 * 86400000 }
