@@ -10,6 +10,7 @@ local M = {}
 
 ---@class tidemill.Access: tidemill.Instruction
 ---@field slot string? that it loads or writes
+---@field position integer? the last position in that slot, if it is a literal
 ---@field write tidemill.OuterChange? if it writes
 ---@field effect tidemill.LibraryEffect if the library writes; else empty
 ---@field is_preset boolean? it loads a named member that is there from the start
@@ -46,6 +47,15 @@ local function key_of(list, ins)
       if not gives_position(list, origin, ins.c) then return "*" end
    end
    return "#"
+end
+
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@return integer? position the literal that it indexes with, or that has led to its table
+local function position_of(list, ins)
+   if ins.op:find("^T[GS]ETB") then return ins.c end
+   local from = ins.op:find("^T[GS]ETS") and flow.origin(list, ins, ins.b)
+   return from and from.at < ins.at and position_of(list, from) or nil
 end
 
 ---@param objects tidemill.Set?
@@ -165,6 +175,7 @@ function M.of(frame)
    end
    for at, ins in ipairs(list) do
       ins.effect, ins.helpers, ins.varies = {}, {}, varies(frame.sites[at])
+      ins.position = position_of(list, ins)
       mark_slot(ins, frame.sites[at])
       undo_raw(ins, frame.sites[at])
       for _, helper in pairs(ins.op ~= "FNEW" and frame.sites[at].called or {}) do

@@ -268,7 +268,7 @@ end
 ---@param list tidemill.Access[]
 ---@param load tidemill.Access
 ---@return string
-function M.address_of(list, load)
+local function address_of(list, load)
    local names, seen = {}, {}
    local key = load.op == "TGETV" and flow.origins(list, load, load.c) or { load }
    for ins in pairs(sources_of(list, key)) do
@@ -284,11 +284,11 @@ end
 ---@param load tidemill.Access
 ---@return boolean
 function M.is_looked_up(list, load)
-   local address, test = M.address_of(list, load), list[load.at + 1]
+   local address, test = address_of(list, load), list[load.at + 1]
    if test.op:find("^IS..P") and test.d == 1 then return true end -- `== false`: it has no value
    return load.is_lookup or not flow.reached(list, 1, function(ins)
       ---@cast ins tidemill.Access
-      return not (ins.is_lookup and M.address_of(list, ins) == address)
+      return not (ins.is_lookup and address_of(list, ins) == address)
    end)[load.at]
 end
 

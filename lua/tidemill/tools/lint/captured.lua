@@ -49,6 +49,31 @@ local function values_of(list, write)
    return write.op:find("^[TG]SET") and origins(list, write, write.a) or {}
 end
 
+--- The name of the parameter, or of its field, that an instruction gives. A captured table is no
+--- input, even if it is passed as an argument.
+---@param list table[]
+---@param ins table
+---@return string?
+local function input_of(list, ins)
+   if ins.slot then return nil end
+   if ins.op == "PARAM" or ins.op == "VARG" then return ins.op .. ins.a end
+   local from = ins.op == "TGETS" and origins(list, ins, ins.b) or {}
+   local base = #from == 1 and input_of(list, from[1])
+   return base and base .. "." .. ins.constant or nil
+end
+
+--- A name for the value of a register: a parameter, its field, or the result of one instruction.
+---@param list table[]
+---@param ins table
+---@param register integer
+---@return string
+local function name_value(list, ins, register)
+   local names = { (select(2, flow.origin(list, ins, register))) } -- one call may give two keys
+   local all = origins(list, ins, register)
+   for i, origin in ipairs(all) do names[i + 1] = origin.at end
+   return #all == 1 and input_of(list, all[1]) or table.concat(names, ":")
+end
+
 --- The first instruction of a loop whose body is only a write of nil; else nil.
 ---@param list table[]
 ---@param write table
@@ -79,14 +104,34 @@ end
 
 -- --- scratch variables ---
 
+--- Whether two instructions name the same slot. Two literal positions may differ.
+---@param ins table
+---@param write table
+---@return boolean
+local function has_slot_of(ins, write)
+   local are_literal = ins.position and write.position
+   return ins.slot == write.slot and not (are_literal and ins.position ~= write.position)
+end
+
+--- The loads whose members an instruction may read. `t = t or {}` reads none.
+---@param ins table
+---@return table[]
+local function opened_by(ins)
+   local loads = {}
+   for _, load in ipairs(bytecode.is_test(ins) and {} or ins.takes) do
+      loads[#loads + 1] = not (ins.write and load.slot == ins.slot) and load or nil
+   end
+   return loads
+end
+
 --- Whether an instruction can see what a write has left.
 ---@param ins table
 ---@param write table
 ---@return boolean
 local function sees(ins, write)
-   if ins.slot == write.slot and not ins.write then return true end
-   if ins.effect.clears or ins.op:find("^ITER") or bytecode.is_test(ins) then return false end
-   for _, load in ipairs(ins.takes) do
+   if has_slot_of(ins, write) and not ins.write then return true end
+   if ins.effect.clears or ins.op:find("^ITER") then return false end
+   for _, load in ipairs(opened_by(ins)) do
       if load.slot ~= write.slot and begins(write.slot, load.slot) then return true end
    end
    return false
@@ -106,16 +151,16 @@ local function meets(list, ins, write, in_helper)
 end
 
 --- Note which entries of tables an instruction uses.
----@param only table<string, string|false> by a table's slot: the address of its one entry in use
+---@param only table<string, string|false> by a table's slot: the key of its one entry in use
 ---@param list table[]
 ---@param ins table
 local function note_entries(only, list, ins)
    local slot = ins.op == "TGETV" and ins.slot and ins.slot:match("^(.*/)%*/$")
    if slot then
-      local address = tostring(list) .. caches.address_of(list, ins)
-      only[slot] = (only[slot] == nil or only[slot] == address) and address
+      local key = tostring(list) .. name_value(list, ins, ins.c)
+      only[slot] = (only[slot] == nil or only[slot] == key) and key
    end
-   for _, load in ipairs(bytecode.is_test(ins) and {} or ins.takes) do only[load.slot] = false end
+   for _, load in ipairs(ins.op ~= "LEN" and opened_by(ins) or {}) do only[load.slot] = false end
 end
 
 --- Mark the writes into one entry of a table, if the call also uses other entries or the whole.
@@ -145,6 +190,7 @@ end
 ---@return boolean
 local function replaces(list, ins, write)
    if not (ins.write and begins(write.slot, ins.slot)) then return false end
+   if ins.slot == write.slot and not has_slot_of(ins, write) then return false end
    for _, value in ipairs(ins.slot ~= write.slot and values_of(list, ins) or {}) do
       if value.slot then return false end
    end
@@ -207,19 +253,6 @@ local function is_scratch(lists, write)
 end
 
 -- --- caches and setups ---
-
---- The name of the parameter, or of its field, that an instruction gives. A captured table is no
---- input, even if it is passed as an argument.
----@param list table[]
----@param ins table
----@return string?
-local function input_of(list, ins)
-   if ins.slot then return nil end
-   if ins.op == "PARAM" or ins.op == "VARG" then return ins.op .. ins.a end
-   local from = ins.op == "TGETS" and origins(list, ins, ins.b) or {}
-   local base = #from == 1 and input_of(list, from[1])
-   return base and base .. "." .. ins.constant or nil
-end
 
 --- Whether an instruction is a call whose result may have lost a part of its arguments.
 ---@param list table[]
@@ -576,11 +609,12 @@ local function add_states(found, lists, frame)
       for _, first in ipairs(misses_of(test)) do mark_fills(lists, frame, test, first) end
    end
    for _, ins in ipairs(list) do
-      local name = ins.write and ins.write.name
-      local place = name and ("%s:%s:%s"):format(ins.write.path, ins.write.line, name)
-      if name and not seen[name] and (found[place] or not is_harmless(lists, frame, ins)) then
+      local write = ins.write
+      local place = write and ("%s:%s:%s"):format(write.path, write.line, write.name) or ""
+      if write and not seen[write.name]
+         and (found[place] or not is_harmless(lists, frame, ins)) then
          if not found[place] then found[#found + 1], found[place] = ins, ins end
-         seen[name] = true
+         seen[write.name] = true
       end
    end
 end
