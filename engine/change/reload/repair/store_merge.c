@@ -147,12 +147,12 @@ static int load_block(struct store *fork, struct slice block, struct store_batch
         enum store_family f = (enum store_family)reader_u8(&in);
         struct slice key = reader_string(&in);
         struct slice value = reader_string(&in);
-        if (f == STORE_META && origin_of(key) == META_MERGED) {
-            check(meta_kind_of(key) == META_GRAPH);
-            rc = merge_graph(fork, value, batch, e);
-        } else {
+        if (f != STORE_META || origin_of(key) != META_MERGED) {
             store_batch_put(batch, f, key, value);
+            continue;
         }
+        check(meta_kind_of(key) == META_GRAPH);
+        rc = merge_graph(fork, value, batch, e);
     }
     return rc;
 }
