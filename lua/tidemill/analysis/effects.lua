@@ -12,6 +12,7 @@ local M = {}
 ---@field is_global boolean?
 ---@field path string
 ---@field line integer
+---@field place string the same for all closures that change this name in this line
 
 ---@class tidemill.CallEffects
 ---@field outer tidemill.OuterChange[] the first likely change of each variable, in the calls' order
@@ -38,7 +39,8 @@ function M.describe(site, variable)
    while named and not named.frame.loads[variable] do named = named.frame.caller end
    local ins = (named or site).ins
    return { how = site.change.how, id = variable.id, name = variable.name,
-      is_global = variable.is_global, path = ins.path, line = ins.line }
+      is_global = variable.is_global, path = ins.path, line = ins.line,
+      place = ("%s:%s:%s"):format(ins.path, ins.line, variable.name) }
 end
 
 --- Note a change that stores an argument itself, and nothing else.

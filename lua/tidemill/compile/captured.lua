@@ -16,9 +16,8 @@ function M.find(f, is_state)
    local found, seen = {}, {}
    for _, change in ipairs(summary.of(f):effects().outer) do
       local may_be_local = change.is_global and change.how == "assigns to"
-      local place = ("%s:%s:%s"):format(change.path, change.line, change.name) -- of many closures
-      if not seen[place] and (not may_be_local or is_state(f, change.name)) then
-         found[#found + 1], seen[place] = change, true
+      if not seen[change.place] and (not may_be_local or is_state(f, change.name)) then
+         found[#found + 1], seen[change.place] = change, true
       end
    end
    return found

@@ -135,7 +135,7 @@ it("a change is placed where the variable is named", function()
    local line = select(2, HEAD:gsub("\n", "")) + 2
    local found = effects_of("local a = 1\nput(t, a)").outer
    assert.same({ { how = "writes into", id = found[1].id, name = "t", path = "job.lua",
-      line = line } }, found)
+      line = line, place = ("job.lua:%d:t"):format(line) } }, found)
 end)
 
 it("the arguments are found that it changes or keeps", function()

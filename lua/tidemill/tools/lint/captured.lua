@@ -62,16 +62,18 @@ local function input_of(list, ins)
    return base and base .. "." .. ins.constant or nil
 end
 
---- A name for the value of a register: a parameter, its field, or the result of one instruction.
+--- Names for the values that a register may have: a parameter, its field, or a result of an
+--- instruction. One call may give both a key and a value.
 ---@param list table[]
 ---@param ins table
 ---@param register integer
----@return string
-local function name_value(list, ins, register)
-   local names = { (select(2, flow.origin(list, ins, register))) } -- one call may give two keys
-   local all = origins(list, ins, register)
-   for i, origin in ipairs(all) do names[i + 1] = origin.at end
-   return #all == 1 and input_of(list, all[1]) or table.concat(names, ":")
+---@return string[] names
+---@return table[] origins the instruction of each
+local function names_of(list, ins, register)
+   local names, all = {}, origins(list, ins, register)
+   local _, result = flow.origin(list, ins, register)
+   for i, from in ipairs(all) do names[i] = input_of(list, from) or from.at .. ":" .. result end
+   return names, all
 end
 
 --- The first instruction of a loop whose body is only a write of nil; else nil.
@@ -157,7 +159,7 @@ end
 local function note_entries(only, list, ins)
    local slot = ins.op == "TGETV" and ins.slot and ins.slot:match("^(.*/)%*/$")
    if slot then
-      local key = tostring(list) .. name_value(list, ins, ins.c)
+      local key = tostring(list) .. table.concat(names_of(list, ins, ins.c), " ")
       only[slot] = (only[slot] == nil or only[slot] == key) and key
    end
    for _, load in ipairs(ins.op ~= "LEN" and opened_by(ins) or {}) do only[load.slot] = false end
@@ -272,10 +274,9 @@ end
 ---@param is_in_call boolean?
 local function add_key(list, ins, known, is_in_call)
    for _, register in ipairs(ins.reads) do
-      for _, origin in ipairs(origins(list, ins, register)) do
-         local input = input_of(list, origin)
-         -- One call may return both a key and a value.
-         local name = input or origin.at .. ":" .. select(2, flow.origin(list, ins, register))
+      local names, all = names_of(list, ins, register)
+      for i, origin in ipairs(all) do
+         local name, input = names[i], input_of(list, origin)
          if not known[name] and not (is_in_call and origin.op == "PARAM") then
             known[name] = true
             if not input then add_key(list, origin, known, is_in_call or may_lose(list, origin)) end
@@ -292,9 +293,9 @@ end
 local function uses_only(list, ins, known)
    if input_of(list, ins) then return true end -- its use decides
    for _, register in ipairs(ins.reads) do
-      for _, origin in ipairs(origins(list, ins, register)) do
-         local input = input_of(list, origin)
-         local name = input or origin.at .. ":" .. select(2, flow.origin(list, ins, register))
+      local names, all = names_of(list, ins, register)
+      for i, origin in ipairs(all) do
+         local name, input = names[i], input_of(list, origin)
          while input and not known[name] and name:find(".", 1, true) do
             name = name:match("^(.*)%.")
          end
@@ -600,21 +601,21 @@ end
 
 --- Add the writes of a call that keep state: the first one for each variable. A line counts once,
 --- even if a thousand closures have it.
----@param found table<integer|string, tidemill.Access> a list, and the same by place
+---@param found tidemill.Access[]
+---@param places table<string, true> of those
 ---@param lists tidemill.Accesses
 ---@param frame tidemill.Frame
-local function add_states(found, lists, frame)
+local function add_states(found, places, lists, frame)
    local list, seen = lists[frame], {}
    for _, test in ipairs(list) do
       for _, first in ipairs(misses_of(test)) do mark_fills(lists, frame, test, first) end
    end
    for _, ins in ipairs(list) do
       local write = ins.write
-      local place = write and ("%s:%s:%s"):format(write.path, write.line, write.name) or ""
       if write and not seen[write.name]
-         and (found[place] or not is_harmless(lists, frame, ins)) then
-         if not found[place] then found[#found + 1], found[place] = ins, ins end
-         seen[write.name] = true
+         and (places[write.place] or not is_harmless(lists, frame, ins)) then
+         if not places[write.place] then found[#found + 1] = ins end
+         seen[write.name], places[write.place] = true, true
       end
    end
 end
@@ -623,7 +624,7 @@ end
 ---@return tidemill.Access[] writes that keep state
 ---@return tidemill.Accesses
 function M.find(functions)
-   local calls, lists, found, has_write = {}, {}, {}, false
+   local calls, lists, found, places, has_write = {}, {}, {}, {}, false
    for i, f in ipairs(functions) do
       local effects = summary.of(f):effects()
       calls[i], has_write = effects.frames, has_write or effects.outer[1] ~= nil
@@ -639,7 +640,7 @@ function M.find(functions)
       mark_partial(lists, frames)
    end
    for _, frames in ipairs(calls) do
-      for _, frame in ipairs(frames) do add_states(found, lists, frame) end
+      for _, frame in ipairs(frames) do add_states(found, places, lists, frame) end
    end
    return found, lists
 end
