@@ -186,4 +186,81 @@ function M.of(frame)
    return list
 end
 
+-- --- questions about marked instructions ---
+
+---@param text string
+---@param start string
+---@return boolean
+function M.begins(text, start) return text:sub(1, #start) == start end
+
+--- Like flow.reached, but a numeric loop counts as running at least once.
+---@param list table[]
+---@param first integer
+---@param goes_on fun(ins: table, to: integer): boolean
+---@return table<integer, true>
+function M.reached(list, first, goes_on)
+   return flow.reached(list, first, function(ins, to)
+      return not (ins.op == "FORI" and to == ins.goal) and goes_on(ins, to)
+   end)
+end
+
+--- The instructions that may have made the value of a write.
+---@param list table[]
+---@param write table
+---@return table[] none for a constant or a call
+function M.values_of(list, write)
+   if write.op == "USETV" then return flow.origins(list, write, write.d) end
+   return write.op:find("^[TG]SET") and flow.origins(list, write, write.a) or {}
+end
+
+--- The name of the parameter, or of its field, that an instruction gives. A captured table is no
+--- input, even if it is passed as an argument.
+---@param list table[]
+---@param ins table
+---@return string?
+function M.input_of(list, ins)
+   if ins.slot then return nil end
+   if ins.op == "PARAM" or ins.op == "VARG" then return ins.op .. ins.a end
+   local from = ins.op == "TGETS" and flow.origins(list, ins, ins.b) or {}
+   local base = #from == 1 and M.input_of(list, from[1])
+   return base and base .. "." .. ins.constant or nil
+end
+
+--- Names for the values that a register may have: a parameter, its field, or a result of an
+--- instruction. One call may give both a key and a value.
+---@param list table[]
+---@param ins table
+---@param register integer
+---@return string[] names
+---@return table[] origins the instruction of each
+function M.names_of(list, ins, register)
+   local names, all = {}, flow.origins(list, ins, register)
+   local _, result = flow.origin(list, ins, register)
+   for i, from in ipairs(all) do names[i] = M.input_of(list, from) or from.at .. ":" .. result end
+   return names, all
+end
+
+--- Whether an instruction uses nothing of the parameters but what is known.
+---@param list table[]
+---@param ins table
+---@param known table<string, true> grows
+---@return boolean
+function M.uses_only(list, ins, known)
+   if M.input_of(list, ins) then return true end -- its use decides
+   for _, register in ipairs(ins.reads) do
+      local names, all = M.names_of(list, ins, register)
+      for i, origin in ipairs(all) do
+         local name, input = names[i], M.input_of(list, origin)
+         while input and not known[name] and name:find(".", 1, true) do
+            name = name:match("^(.*)%.")
+         end
+         if not known[name] then
+            known[name] = not input or nil
+            if input or not M.uses_only(list, origin, known) then return false end
+         end
+      end
+   end
+   return true
+end
+
 return M

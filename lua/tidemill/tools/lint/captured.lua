@@ -1,6 +1,6 @@
 --- Tells state in a captured variable from its harmless uses. Each write is state, unless it is:
 ---
----     scratch   no call reads what an earlier call has left
+---     scratch   no call reads what an earlier call has left (scratch.lua)
 ---     a cache   a lookup has missed, and the value is computed from the lookup's key alone
 ---               (caches.lua has the further conditions)
 ---     a setup   the same without a key
@@ -9,6 +9,7 @@ local bytecode = require "tidemill.analysis.bytecode"
 local caches = require "tidemill.tools.lint.caches"
 local captured = require "tidemill.compile.captured"
 local flow = require "tidemill.analysis.flow"
+local scratch = require "tidemill.tools.lint.scratch"
 local summary = require "tidemill.analysis.summary"
 
 local M = {}
@@ -16,243 +17,12 @@ local M = {}
 ---@alias tidemill.Accesses table<tidemill.Frame, tidemill.Access[]> of all calls
 
 local makes_table, origins = bytecode.makes_table, flow.origins
-
-local LOOP_ENDS = { FORI = "FORL", ISNEXT = "ITERN" }
-local CLEARS = { clears = true }
-
----@param text string
----@param start string
----@return boolean
-local function begins(text, start) return text:sub(1, #start) == start end
+local begins, reached, values_of = accesses.begins, accesses.reached, accesses.values_of
+local input_of, names_of, uses_only = accesses.input_of, accesses.names_of, accesses.uses_only
 
 ---@param slot string
 ---@return boolean
 local function has_key(slot) return slot:find("[*#]/") ~= nil end
-
---- Like flow.reached, but a numeric loop counts as running at least once.
----@param list table[]
----@param first integer
----@param goes_on fun(ins: table, to: integer): boolean
----@return table<integer, true>
-local function reached(list, first, goes_on)
-   return flow.reached(list, first, function(ins, to)
-      return not (ins.op == "FORI" and to == ins.goal) and goes_on(ins, to)
-   end)
-end
-
---- The instructions that may have made the value of a write.
----@param list table[]
----@param write table
----@return table[] none for a constant or a call
-local function values_of(list, write)
-   if write.op == "USETV" then return origins(list, write, write.d) end
-   return write.op:find("^[TG]SET") and origins(list, write, write.a) or {}
-end
-
---- The name of the parameter, or of its field, that an instruction gives. A captured table is no
---- input, even if it is passed as an argument.
----@param list table[]
----@param ins table
----@return string?
-local function input_of(list, ins)
-   if ins.slot then return nil end
-   if ins.op == "PARAM" or ins.op == "VARG" then return ins.op .. ins.a end
-   local from = ins.op == "TGETS" and origins(list, ins, ins.b) or {}
-   local base = #from == 1 and input_of(list, from[1])
-   return base and base .. "." .. ins.constant or nil
-end
-
---- Names for the values that a register may have: a parameter, its field, or a result of an
---- instruction. One call may give both a key and a value.
----@param list table[]
----@param ins table
----@param register integer
----@return string[] names
----@return table[] origins the instruction of each
-local function names_of(list, ins, register)
-   local names, all = {}, origins(list, ins, register)
-   local _, result = flow.origin(list, ins, register)
-   for i, from in ipairs(all) do names[i] = input_of(list, from) or from.at .. ":" .. result end
-   return names, all
-end
-
---- The first instruction of a loop whose body is only a write of nil; else nil.
----@param list table[]
----@param write table
----@return table?
-local function head_of_clearing(list, write)
-   local load, value, after = list[write.at - 2], list[write.at - 1], list[write.at + 1]
-   if not (load and after and value.op == "KPRI" and value.d == 0) then return nil end
-   local head = load.op:find("GET$") and list[write.at - 3] or load -- a local table needs no load
-   return LOOP_ENDS[head.op] == after.op and head or nil
-end
-
---- Mark a loop that only sets each element to nil as a table.clear at its beginning.
----@param list table[]
----@param write table
-local function mark_clearing(list, write)
-   local head = head_of_clearing(list, write)
-   if not head then return end
-   local slot = write.slot:match("^(.*/).-/$")
-   for i = head.at - 1, 1, -1 do
-      local ins, taken = list[i], list[i].takes[#list[i].takes]
-      if (ins.op == "LEN" or ins.op == "CALL") and taken and taken.slot == slot then
-         ins.slot, ins.write, ins.effect = slot, write.write, CLEARS
-         write.slot, write.write = nil, nil
-         return
-      end
-   end
-end
-
--- --- scratch variables ---
-
---- Whether two instructions name the same slot. Two literal positions may differ.
----@param ins table
----@param write table
----@return boolean
-local function has_slot_of(ins, write)
-   local are_literal = ins.position and write.position
-   return ins.slot == write.slot and not (are_literal and ins.position ~= write.position)
-end
-
---- The loads whose members an instruction may read. `t = t or {}` reads none.
----@param ins table
----@return table[]
-local function opened_by(ins)
-   local loads = {}
-   for _, load in ipairs(bytecode.is_test(ins) and {} or ins.takes) do
-      loads[#loads + 1] = not (ins.write and load.slot == ins.slot) and load or nil
-   end
-   return loads
-end
-
---- Whether an instruction can see what a write has left.
----@param ins table
----@param write table
----@return boolean
-local function sees(ins, write)
-   if has_slot_of(ins, write) and not ins.write then return true end
-   if ins.effect.clears or ins.op:find("^ITER") then return false end
-   for _, load in ipairs(opened_by(ins)) do
-      if load.slot ~= write.slot and begins(write.slot, load.slot) then return true end
-   end
-   return false
-end
-
---- Whether an instruction that may run before a write meets what that has left in an earlier call.
----@param list table[]
----@param ins table
----@param write table
----@param in_helper table? what meets it in a function that the instruction calls
----@return boolean
-local function meets(list, ins, write, in_helper)
-   -- A loop that fills a list may not run at all, but then the function knows its length.
-   local is_filled = write.slot:find("#/$") and list[write.at] == write and ins.at > write.at
-      and ins.slot ~= write.slot
-   return ins == write or (in_helper ~= nil or sees(ins, write)) and not is_filled
-end
-
---- Note which entries of tables an instruction uses.
----@param only table<string, string|false> by a table's slot: the key of its one entry in use
----@param list table[]
----@param ins table
-local function note_entries(only, list, ins)
-   local slot = ins.op == "TGETV" and ins.slot and ins.slot:match("^(.*/)%*/$")
-   if slot then
-      local key = tostring(list) .. table.concat(names_of(list, ins, ins.c), " ")
-      only[slot] = (only[slot] == nil or only[slot] == key) and key
-   end
-   for _, load in ipairs(ins.op ~= "LEN" and opened_by(ins) or {}) do only[load.slot] = false end
-end
-
---- Mark the writes into one entry of a table, if the call also uses other entries or the whole.
----@param lists tidemill.Accesses
----@param frames tidemill.Frame[] of one call
-local function mark_partial(lists, frames)
-   local only, writes = {}, {}
-   for _, frame in ipairs(frames) do
-      for _, ins in ipairs(lists[frame]) do
-         note_entries(only, lists[frame], ins)
-         writes[#writes + 1] = ins.write and ins or nil
-      end
-   end
-   for _, write in ipairs(writes) do
-      local above = write.slot:match("^(.*/)%*/") or ""
-      for past in above:gmatch("/()") do
-         write.is_partial = write.is_partial or only[above:sub(1, past - 1)] == false
-      end
-   end
-end
-
---- Whether an instruction replaces what a write has left. Another computed key does not, and nor
---- does `t = t or {}`.
----@param list table[]
----@param ins table
----@param write table
----@return boolean
-local function replaces(list, ins, write)
-   if not (ins.write and begins(write.slot, ins.slot)) then return false end
-   if ins.slot == write.slot and not has_slot_of(ins, write) then return false end
-   for _, value in ipairs(ins.slot ~= write.slot and values_of(list, ins) or {}) do
-      if value.slot then return false end
-   end
-   return not (ins.slot:find("%*/$") or ins.is_partial or ins.effect.rearranges)
-end
-
---- Whether a function, from an instruction on, may meet what a write has left in an earlier call.
----@param lists tidemill.Accesses
----@param list table[]
----@param write table
----@param first integer
----@param known table<table, table> the results for helpers; empty while one is being followed
----@return table? instruction the first that does
----@return boolean? always_replaces
-local function find_old_read(lists, list, write, first, known)
-   local found, may_keep = nil, false
-   local function goes_on(ins)
-      if replaces(list, ins, write) then return false end
-      local reads, has_replaced = nil, ins.helpers[1] ~= nil
-      for _, helper in ipairs(ins.helpers) do
-         local own = lists[helper]
-         local result = known[own] or { find_old_read(lists, own, write, 1, known) }
-         known[own] = result
-         reads, has_replaced = reads or result[1], has_replaced and result[2] == true
-      end
-      if ins.at >= first and meets(list, ins, write, reads) then
-         found = found and found.at < ins.at and found or ins
-      end
-      return not has_replaced
-   end
-   known[list] = {}
-   for at in pairs(reached(list, first, goes_on)) do
-      if bytecode.returns(list[at]) then may_keep = goes_on(list[at]) or may_keep end
-   end
-   return found, not may_keep
-end
-
----@param lists tidemill.Accesses
----@param write table
----@return boolean
-local function is_read_later(lists, write)
-   for frame, list in pairs(lists) do
-      if not frame.caller and find_old_read(lists, list, write, 1, {}) then return true end
-   end
-   return false
-end
-
----@param lists tidemill.Accesses
----@param write table
----@return boolean
-local function is_scratch(lists, write)
-   if is_read_later(lists, write) then return false end
-   -- What no worker reads is meant for another Lua state, which will not see it.
-   for _, list in pairs(lists) do
-      for _, ins in ipairs(list) do
-         if sees(ins, write) then return true end
-      end
-   end
-   return false
-end
 
 -- --- caches and setups ---
 
@@ -285,29 +55,6 @@ local function add_key(list, ins, known, is_in_call)
    end
 end
 
---- Whether an instruction uses nothing of the parameters but what is known.
----@param list table[]
----@param ins table
----@param known table<string, true> grows
----@return boolean
-local function uses_only(list, ins, known)
-   if input_of(list, ins) then return true end -- its use decides
-   for _, register in ipairs(ins.reads) do
-      local names, all = names_of(list, ins, register)
-      for i, origin in ipairs(all) do
-         local name, input = names[i], input_of(list, origin)
-         while input and not known[name] and name:find(".", 1, true) do
-            name = name:match("^(.*)%.")
-         end
-         if not known[name] then
-            known[name] = not input or nil
-            if input or not uses_only(list, origin, known) then return false end
-         end
-      end
-   end
-   return true
-end
-
 --- Whether a write, or the code from `first` up to it, uses what an earlier call has written.
 ---@param lists tidemill.Accesses
 ---@param list table[]
@@ -315,7 +62,7 @@ end
 ---@param first integer
 ---@return boolean
 local function builds_on_old(lists, list, write, first)
-   local read = find_old_read(lists, list, write, first, {})
+   local read = scratch.find_old_read(lists, list, write, first, {})
    return read ~= nil and (read.at < write.at or read == write and write.effect.appends == true)
 end
 
@@ -539,55 +286,6 @@ end
 
 -- --- the verdict ---
 
--- The functions that read a list to its end, unless they get so many arguments.
-local READS_ALL = { concat = 4, unpack = 3, ipairs = 2, pairs = 2 }
-
---- Whether a call may come to an instruction with fewer positions filled than another call has.
----@param list table[]
----@param write table of a position
----@param reader table
----@return boolean
-local function fills_unevenly(list, write, reader)
-   if write.op == "TSETB" then
-      return reached(list, 1, function(ins)
-         return not (ins.op == "TSETB" and ins.slot == write.slot and ins.c == write.c)
-      end)[reader.at] ~= nil
-   end
-   for _, index in ipairs(write.op == "TSETV" and origins(list, write, write.c) or {}) do
-      if index.op == "ADDVN" or not uses_only(list, index, {}) then return true end
-   end
-   return false
-end
-
---- Whether any function empties or replaces the table of a write.
----@param lists tidemill.Accesses
----@param write table
----@return boolean
-local function gets_emptied(lists, write)
-   for _, list in pairs(lists) do
-      for _, ins in ipairs(list) do
-         local is_around = ins.write and ins.slot ~= write.slot and begins(write.slot, ins.slot)
-         if is_around then return true end
-      end
-   end
-   return false
-end
-
---- Whether a function reads a whole list, whose last positions an earlier call may have filled.
----@param lists tidemill.Accesses
----@param list table[]
----@param write table
----@return boolean
-local function reads_leftovers(lists, list, write)
-   if not write.slot:find("#/$") or gets_emptied(lists, write) then return false end
-   for _, ins in ipairs(list) do
-      local name = ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant
-      local reads_all = ins.op == "LEN" or #ins.reads <= (READS_ALL[name] or -1)
-      if reads_all and sees(ins, write) and fills_unevenly(list, write, ins) then return true end
-   end
-   return false
-end
-
 ---@param lists tidemill.Accesses
 ---@param frame tidemill.Frame
 ---@param write table
@@ -596,7 +294,8 @@ local function is_harmless(lists, frame, write)
    local is_class = write.op == "TSETS" and write.constant == "__index" and write.a == write.b
    return is_class or write.fills or write.effect.clears or evicts(lists[frame], write)
       or counts_entries(lists[frame], write) or sets_up(lists, frame, write)
-      or is_scratch(lists, write) and not reads_leftovers(lists, lists[frame], write)
+      or scratch.is_scratch(lists, write)
+      and not scratch.reads_leftovers(lists, lists[frame], write)
 end
 
 --- Add the writes of a call that keep state: the first one for each variable. A line counts once,
@@ -634,10 +333,10 @@ function M.find(functions)
       for _, frame in ipairs(frames) do
          lists[frame] = accesses.of(frame)
          for _, ins in ipairs(lists[frame]) do
-            if ins.write then mark_clearing(lists[frame], ins) end
+            if ins.write then scratch.mark_clearing(lists[frame], ins) end
          end
       end
-      mark_partial(lists, frames)
+      scratch.mark_partial(lists, frames)
    end
    for _, frames in ipairs(calls) do
       for _, frame in ipairs(frames) do add_states(found, places, lists, frame) end
@@ -650,7 +349,7 @@ end
 local function is_state(f, global)
    local writes, lists = M.find { f }
    for _, ins in ipairs(writes) do
-      if ins.write.id == global and is_read_later(lists, ins) then return true end
+      if ins.write.id == global and scratch.is_read_later(lists, ins) then return true end
    end
    return false
 end
@@ -680,7 +379,7 @@ local function is_read_elsewhere(lists, write)
       for _, ins in ipairs(list) do
          local is_entry = ins.slot == write.slot
             or cache and ins.slot and not ins.is_preset and ins.slot:match("^(.*/).-/$") == cache
-         if not ins.write and (is_entry or sees(ins, write))
+         if not ins.write and (is_entry or scratch.sees(ins, write))
             and not (is_entry and caches.is_looked_up(list, ins)) then
             return true
          end
