@@ -1,7 +1,7 @@
 /*
  * Forms, as browsers and many services post them, and other lists of names and values.
  *
- * The bytes may be anything. Pure. Owner: whoever has the struct. All zero is an empty form.
+ * The bytes may be anything. Pure. Owner: the caller. All zero is an empty form.
  */
 #pragma once
 

@@ -5,7 +5,7 @@
  * place and rename it when it is complete. Subfolders are only named. A symbolic link to a file
  * counts as that file. Files are listed even if they cannot be opened.
  *
- * Owner: whoever has the struct. All zero is an empty list. Listing again reuses the memory.
+ * Owner: the caller. All zero is an empty list. Listing again reuses the memory.
  */
 #pragma once
 
