@@ -7,7 +7,7 @@ local flow = require "tidemill.analysis.flow"
 local M = {}
 
 local begins, reached, values_of = accesses.begins, accesses.reached, accesses.values_of
-local names_of, origins, uses_only = accesses.names_of, flow.origins, accesses.uses_only
+local names_of, origins = accesses.names_of, flow.origins
 
 local LOOP_ENDS = { FORI = "FORL", ISNEXT = "ITERN" }
 local CLEARS = { clears = true }
@@ -177,48 +177,114 @@ function M.is_read_later(lists, write)
    return false
 end
 
---- Whether a call may come to an instruction with fewer positions filled than another call has.
+--- Whether a register has the same values in each call: it rests on no argument and no counter.
 ---@param list table[]
----@param write table of a position
+---@param ins table
+---@param register integer
+---@return boolean
+local function is_fixed(list, ins, register)
+   local all = origins(list, ins, register)
+   if #all ~= 1 or all[1].at >= ins.at and all[1].op ~= "ITERC" then return false end
+   for _, read in ipairs(all[1].reads) do
+      if not is_fixed(list, all[1], read) then return false end
+   end
+   return not accesses.input_of(list, all[1])
+end
+
+--- Whether a write at a computed position may fill other positions in each call. A fixed loop does
+--- so if a round may skip the write, or break.
+---@param list table[]
+---@param write table
+---@return boolean
+local function fills_unevenly(list, write)
+   if write.op ~= "TSETV" then return false end
+   if not is_fixed(list, write, write.c) then return true end
+   local head = origins(list, write, write.c)[1]
+   local last = head.op == "FORI" and list[head.goal - 1]
+      or head.op == "ITERC" and list[head.at + 1]
+   if not last then return false end
+   local function goes_on(ins) return not (ins.write and ins.slot == write.slot) end
+   return reached(list, last.goal, goes_on)[last.at]
+      or reached(list, last.goal, function(ins) return ins ~= last end)[last.at + 1] or false
+end
+
+--- Whether a function may come to an instruction before it has set a literal position.
+---@param list table[]
+---@param reader table
+---@param named table an access of that position
+---@return boolean
+local function may_be_unset(list, reader, named)
+   return reached(list, 1, function(ins)
+      return not (ins.op == "TSETB" and ins.slot == named.slot and ins.c == named.c)
+   end)[reader.at] ~= nil
+end
+
+--- Whether an instruction reads a fixed position of a write's list, which it has not set itself.
+---@param list table[]
+---@param ins table
+---@param write table
+---@return boolean
+local function reads_position(list, ins, write)
+   if not ins.slot or ins.slot:sub(1, -3) ~= write.slot:sub(1, -3) then return false end
+   if ins.op == "TGETV" then return is_fixed(list, ins, ins.c) end
+   return has_slot_of(ins, write) and may_be_unset(list, ins, ins)
+end
+
+--- Whether an instruction reads positions of a write's list, however many this call has filled.
+---@param list table[]
+---@param ins table
+---@param write table
+---@return boolean
+local function reads_blindly(list, ins, write)
+   if ins.op:find("^TGET[BV]") then return reads_position(list, ins, write) end
+   local name = ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant
+   if not (ins.op == "LEN" or READS_ALL[name]) or not M.sees(ins, write) then return false end
+   local last = name and ins.reads[READS_ALL[name] + 1]
+   return not last or is_fixed(list, ins, last)
+end
+
+--- Whether a function empties or replaces a write's table, on each path through an instruction.
+---@param list table[]
+---@param write table
+---@param through table? by default, one path is enough
+---@return boolean
+local function empties(list, write, through)
+   local function keeps(ins) return ins.slot == write.slot or not replaces(list, ins, write) end
+   if through and not reached(list, 1, keeps)[through.at] then return true end
+   for at in pairs(reached(list, through and through.at or 1, keeps)) do
+      if through and bytecode.returns(list[at]) then return false end
+      if not through and not keeps(list[at]) then return true end
+   end
+   return through ~= nil
+end
+
+---@param lists tidemill.Accesses
+---@param write table
 ---@param reader table
 ---@return boolean
-local function fills_unevenly(list, write, reader)
-   if write.op == "TSETB" then
-      return reached(list, 1, function(ins)
-         return not (ins.op == "TSETB" and ins.slot == write.slot and ins.c == write.c)
-      end)[reader.at] ~= nil
-   end
-   for _, index in ipairs(write.op == "TSETV" and origins(list, write, write.c) or {}) do
-      if index.op == "ADDVN" or not uses_only(list, index, {}) then return true end
-   end
-   return false
-end
-
---- Whether any function empties or replaces the table of a write.
----@param lists tidemill.Accesses
----@param write table
----@return boolean
-local function gets_emptied(lists, write)
+local function gets_emptied(lists, write, reader)
    for _, list in pairs(lists) do
-      for _, ins in ipairs(list) do
-         local is_around = ins.write and ins.slot ~= write.slot and begins(write.slot, ins.slot)
-         if is_around then return true end
-      end
+      local through = list[reader.at] == reader and reader or list[write.at] == write and write
+      if empties(list, write, through or nil) then return true end
    end
    return false
 end
 
---- Whether a function reads a whole list, whose last positions an earlier call may have filled.
+--- Whether a function may read positions of a list that only an earlier call has filled.
 ---@param lists tidemill.Accesses
----@param list table[]
+---@param own table[] the list of the write
 ---@param write table
 ---@return boolean
-function M.reads_leftovers(lists, list, write)
-   if not write.slot:find("#/$") or gets_emptied(lists, write) then return false end
-   for _, ins in ipairs(list) do
-      local name = ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant
-      local reads_all = ins.op == "LEN" or #ins.reads <= (READS_ALL[name] or -1)
-      if reads_all and M.sees(ins, write) and fills_unevenly(list, write, ins) then return true end
+function M.reads_leftovers(lists, own, write)
+   if not write.slot:find("#/$") then return false end
+   local varies = fills_unevenly(own, write)
+   for _, list in pairs(varies and lists or write.op == "TSETB" and { own } or {}) do
+      for _, ins in ipairs(list) do
+         if reads_blindly(list, ins, write) and (varies or may_be_unset(own, ins, write))
+            and not gets_emptied(lists, write, ins) then
+            return true
+         end
+      end
    end
    return false
 end
