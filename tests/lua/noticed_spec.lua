@@ -17,10 +17,14 @@ local function aside(f, ...) return coroutine.wrap(f)(...) end
 local MODULE = "local n = 0 return { n = 0, count = function() n = n + 1 return n end }"
 local PLUGIN = "require('m').n = 7 return { twice = function(x) return 2 * x end }"
 local ROWS = "local R = {} for i = 1, 20000 do R[i] = { n = 0 } end "
+local ARRAY = "local ffi = require 'ffi' local A = ffi.new('struct { int n; }[?]', 9000) \z
+   local cast, fill = ffi.cast, ffi.fill " -- busted puts functions with a state into `ffi`
+local BUFFER = "local B = require('string.buffer').new() "
 
 --- @return boolean has_state, string warnings
 local function try(setup, body, second)
    local spec = { path = "job.lua", args = {}, overrides = {},
+      allow = { ffi = setup:find("ffi") and true, require = setup:find("buffer") and true },
       modules = { m = { path = "m.lua", text = MODULE }, p = { path = "p.lua", text = PLUGIN } },
       text = ("%s %s job:queue_stream({}):map(function(e) %s end):map(function(e) %s end)\z
          :print() return job"):format(HEAD, setup, body, second or "return e") }
@@ -94,6 +98,15 @@ for _, way in ipairs {
    { "T", ROWS .. "R[20000].f = function() return bump(T) end", "return R[19999 + e.n].f()" },
    { "R", "local R = {} for i = 1, 200000 do R[i] = 0 end",
       "return aside(function(t) t[199999] = t[199999] + 1 return t[199999] end, R)" },
+   { "A", ARRAY, "A[0].n = A[0].n + 1 return A[0].n" },
+   { "A", ARRAY, "return bump(A[8999])" },
+   { "A", ARRAY, "return aside(bump, A[8999])" },
+   { "A", ARRAY, "return A[1]", "return bump(e)" },
+   { "A", ARRAY, "fill(A, 1, A[0].n + 1) return A[0].n" },
+   { "A", ARRAY, "return bump(cast('struct { int n; } *', A))" },
+   { "T", ARRAY .. "T.one = ffi.new('struct { int n; }')", "return aside(bump, T.one)" },
+   { "P", ARRAY .. "local P = A + 1 _G.keep = A", "return bump(P)" },
+   { "B", BUFFER, "return #B:put('x')" },
 } do
    it(("noticed: %s %s"):format(way[2], way[3]), function()
       local has_state, said = try(unpack(way, 2))
@@ -122,6 +135,11 @@ for _, way in ipairs {
    { ROWS .. "R[20000] = setmetatable({ {} }, { __mode = 'v' })", "return aside(type, R)" },
    { ROWS, "return aside(function() return R[20000].n end)" },
    { ROWS, "return { n = R[e.n].n }", "return bump(e)" },
+   { ARRAY, "return A[e.n].n + aside(cast, 'int *', A)[0]" },
+   { ARRAY .. "T = { ffi.typeof('int[9]'), ffi.new('int', 7), ffi.cast('int *', 8), ffi.C, \z
+      ffi.cast('struct { int n; } *', 8)[0] }", "return #T" },
+   { ARRAY .. "local re = mill.regex('(a+)')", "return (re:match(mill.json.encode(e) .. 'a'))" },
+   { BUFFER .. "B:put('x')", "return B:tostring()" },
    { "", "return require('m').n" },
    { "", "return require('p').twice(e.n)" },
    { "", "return load('return 1')()" },

@@ -34,7 +34,7 @@ M.ANY = ANY
 ---@field callee tidemill.Callee? if it is a closure that the function has made
 ---@field argument integer? it is this argument, or a part of it
 ---@field variable tidemill.Variable? it is the value of this variable, or a part of it
----@field may_be_table boolean? with a variable; a coroutine counts too
+---@field may_be_table boolean? with a variable; a coroutine or an array of the FFI counts too
 ---@field is_side_table boolean?
 ---@field is_sample boolean? it is a member of a large table, or a part of one; it may be any value
 ---@field sampled tidemill.Set? the large tables that it is a member of
@@ -83,7 +83,8 @@ end
 function M.note(object, value)
    local is_table = type(value) == "table" and not rawequal(value, null)
    if is_table or type(value) == "function" then insert(object.values, value) end
-   if (is_table or value == nil or library.is_resumable(value)) and not object.may_be_table then
+   local can_change = is_table or library.is_resumable(value) or library.is_memory(value)
+   if (can_change or value == nil) and not object.may_be_table then
       object.may_be_table, M.growth = true, M.growth + 1
    end
    object.is_side_table = object.is_side_table or library.is_side_table(value)

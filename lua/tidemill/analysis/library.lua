@@ -1,6 +1,7 @@
 --- What the functions of the library do with their arguments. A function that is not listed may
 --- call the functions that it gets, and no optimization assumes more of it.
 local ffi = require("tidemill.abi").ffi
+local is_exact = require("tidemill.values.numbers").is_exact
 local jutil = require "jit.util"
 
 local M = {}
@@ -117,6 +118,13 @@ end
 ---@param value any
 ---@return boolean
 function M.is_side_table(value) return ffi.istype(side_table_type, value) end
+
+--- Whether a value is an object of the FFI, which a script may write into as into a table.
+---@param value any
+---@return boolean
+function M.is_memory(value)
+   return type(value) == "cdata" and not is_exact(value) and not M.is_side_table(value)
+end
 
 --- The effect of a function of the library, or of all functions of one of its tables.
 ---@param value function|table

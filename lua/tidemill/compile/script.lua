@@ -251,6 +251,7 @@ function M.plan(spec)
    local made = plan.make(job)
    made.job, made.tables, made.is_tested = job, spec.tables, spec.is_tested
    made.is_offline, made.answers = spec.is_offline, spec.answers
+   made.may_call_c = spec.allowed.ffi or spec.allowed.require
    made.is_question = steps.is_question(spec.steps)
    made.texts = {}
    for i, file in ipairs(attachments.lua_files(spec)) do made.texts[i] = file.text end

@@ -7,6 +7,7 @@ local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.compile.captured"
 local doubts = require "tidemill.api.doubts"
 local environment = require "tidemill.api.environment"
+local ffi = require("tidemill.abi").ffi
 local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
 local inputs = require "tidemill.api.inputs"
@@ -63,6 +64,7 @@ local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 ---@field reported table<any, true> the tables, and the ids of variables, that are known to change
 ---@field cut table<string, true> the labels of the places that a limit has cut off
 ---@field buffer string.buffer for the bytes of a piece
+---@field hashed integer further bytes of that piece, which were hashed where they lie
 local Watch = {}
 Watch.__index = Watch
 
@@ -99,6 +101,16 @@ end
 local function is_scalar(value)
    local kind = type(value)
    return kind == "number" or kind == "string" and #value <= TEXT_MAX or kind == "boolean"
+end
+
+--- The size of a string buffer, or of an array or struct of the FFI. A pointer or a reference has
+--- none, since its memory may be gone.
+---@param value any
+---@return integer?
+local function size_of(value)
+   if type(value) == "userdata" and getmetatable(value) == "buffer" then return #value end
+   if not (library.is_memory(value) and pcall(ffi.string, value, 0)) then return nil end
+   return not tostring(ffi.typeof(value)):find("[*&]") and ffi.sizeof(value) or nil
 end
 
 ---@param read fun(): table
@@ -218,13 +230,14 @@ end
 --- Add what an operator's function may change unnoticed.
 ---@param operator table
 ---@param known tidemill.Summary
-function Watch:add_doubts(operator, known)
+---@param may_call_c boolean? then any call may change what it gets
+function Watch:add_doubts(operator, known, may_call_c)
    local effects = known:effects()
    for t, change in pairs(effects.doubted) do
       local text = captured.warning_of(change, operator, known.f)
       self:add_value(t, operator.label, not self.reported[change.id] and text)
    end
-   if not known:only_reads() then self:add_value(known.f, operator.label, false) end
+   if may_call_c or not known:only_reads() then self:add_value(known.f, operator.label, false) end
    if next(effects.changes) then self:add_givers(operator, known.f) end
 end
 
@@ -312,7 +325,10 @@ function Watch:put(value, room, round)
    elseif is_exact(value) then
       buffer:encode(tostring(value))
    else
+      local size = size_of(value) or 0
       buffer:putf("%p;", value)
+      if size > 0 then buffer:encode(C.mill_hash(ffi.cast("const char *", value), size)) end
+      self.hashed = self.hashed + size
    end
    return room
 end
@@ -323,11 +339,12 @@ end
 ---@return any last their last key; nil at the end of the table
 function Watch:hash(piece)
    local held, buffer, round, last = piece.place.read(), self.buffer:reset(), piece.round, nil
+   self.hashed = 0
    if not rawequal(piece.after, nil) and rawequal(rawget(held, piece.after), nil) then return end
    for key, value in next, held, piece.after do
       self:put(key, ROW_MAX, round)
       self:put(value, ROW_MAX, round)
-      if #buffer >= BYTES_PER_BATCH then
+      if #buffer + self.hashed >= BYTES_PER_BATCH then
          last = key
          break
       end
@@ -370,7 +387,7 @@ local function new_watch(plan, summary_of)
       end
    end
    for _, use in ipairs(uses) do self:note_reported(use[2]) end
-   for _, use in ipairs(uses) do self:add_doubts(use[1], use[2]) end
+   for _, use in ipairs(uses) do self:add_doubts(use[1], use[2], plan.may_call_c) end
    self:explore()
    return self
 end
@@ -385,7 +402,7 @@ function Watch:compare(piece)
       doubts.say(text, text)
       piece.place.text = false
    end
-   return PIECE_COST + #self.buffer
+   return PIECE_COST + #self.buffer + self.hashed
 end
 
 --- Make the function that C calls between two batches, and after the last one.
