@@ -21,6 +21,7 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field throws integer? the argument that it may raise as an error
 ---@field passes integer? it calls its first argument with the arguments from this one on
 ---@field calls_back boolean? it calls the functions that it gets with members of the first argument
+---@field reads_up_to integer? it reads a list up to this argument, or else to its end
 ---@field reads_clock boolean?
 ---@field is_random boolean?
 ---@field prints boolean? a person would notice if it ran twice
@@ -28,7 +29,7 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field hides boolean? it reaches tables or code in a way that is not followed
 
 local NONE, CLOCK, PRINTS = {}, { reads_clock = true }, { prints = true, is_unknown = true }
-local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator" }
+local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator", reads_up_to = 2 }
 
 --- The effect of a function that nothing is known of.
 M.UNKNOWN = { calls_back = true, is_unknown = true }
@@ -52,7 +53,8 @@ local EFFECTS = {
 
    ["coroutine.resume"] = M.RESUMES,
 
-   next = { gives = "members", gives_key = true }, rawget = MEMBERS, unpack = MEMBERS,
+   next = { gives = "members", gives_key = true }, rawget = MEMBERS,
+   unpack = { gives = "members", reads_up_to = 3 }, ["table.concat"] = { reads_up_to = 4 },
    getmetatable = { gives = "members", hides = true },
    pairs = ITERATOR, ipairs = ITERATOR,
    error = { throws = 1 }, assert = { gives = "arguments", throws = 2 },
@@ -61,7 +63,7 @@ local EFFECTS = {
    ["string.gsub"] = { calls_back = true },
 
    rawequal = NONE, tonumber = NONE, tostring = NONE, type = NONE,
-   ["table.concat"] = NONE, ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE,
+   ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE,
    ["mill.copy"] = NONE, ["mill.with"] = NONE, ["mill.pick"] = NONE, ["mill.fields"] = NONE,
 
    ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.date"] = CLOCK, ["os.clock"] = CLOCK,
@@ -119,10 +121,11 @@ end
 ---@return boolean
 function M.is_side_table(value) return ffi.istype(side_table_type, value) end
 
---- Whether a value is an object of the FFI, which a script may write into as into a table.
+--- Whether a value is a string buffer or an object of the FFI. Like a table, it can keep state.
 ---@param value any
 ---@return boolean
 function M.is_memory(value)
+   if type(value) == "userdata" then return getmetatable(value) == "buffer" end
    return type(value) == "cdata" and not is_exact(value) and not M.is_side_table(value)
 end
 

@@ -16,12 +16,16 @@ local M = {}
 ---@field is_preset boolean? it loads a named member that is there from the start
 ---@field takes tidemill.Access[] the loads whose values it uses as a whole
 ---@field helpers tidemill.Frame[] of the script's functions that it calls
+---@field callee any of a call that has only one
+---@field reads_up_to integer? as in the library's effect of that callee
+---@field is_written boolean? some function writes its slot, or into it
 ---@field varies boolean? it draws a random number, or asks for the present time
 ---@field has_entries boolean? it writes into a table that is not empty at the start
 ---@field is_partial boolean? it writes into one entry of a table whose other entries are used too
 ---@field is_lookup boolean? it loads an entry of a cache, which is filled if it is missing
 ---@field fills boolean? it writes into a cache, or sets something up
 ---@field is_doubted boolean? it fills what may not be a cache
+---@field leftovers "maybe"|"surely"? a later call reads what it leaves in a list
 
 --- Whether an instruction gives a register the index of a loop, or a count that each call begins.
 ---@param list tidemill.Instruction[]
@@ -127,7 +131,7 @@ end
 ---@param ins tidemill.Access
 ---@param site tidemill.Site
 local function undo_raw(ins, site)
-   local f = ins.op:find("^CALLM?$") and callee_of(site)
+   local f = ins.op:find("^CALLM?$") and ins.callee
    local t, key, value = unpack(ins.reads, 2, 4)
    if f == rawget and key then
       ins.op, ins.b, ins.c, ins.reads = "TGETV", t, key, { t, key }
@@ -175,7 +179,8 @@ function M.of(frame)
    end
    for at, ins in ipairs(list) do
       ins.effect, ins.helpers, ins.varies = {}, {}, varies(frame.sites[at])
-      ins.position = position_of(list, ins)
+      ins.position, ins.callee = position_of(list, ins), callee_of(frame.sites[at])
+      ins.reads_up_to = library.effect_of(ins.callee).reads_up_to
       mark_slot(ins, frame.sites[at])
       undo_raw(ins, frame.sites[at])
       for _, helper in pairs(ins.op ~= "FNEW" and frame.sites[at].called or {}) do
@@ -184,6 +189,20 @@ function M.of(frame)
    end
    for at, ins in ipairs(list) do ins.takes = taken_by(list, ins, frame.sites[at]) end
    return list
+end
+
+--- Set `is_written` in the instructions of all calls.
+---@param lists tidemill.Accesses
+function M.mark_written(lists)
+   local written = {}
+   for _, list in pairs(lists) do
+      for _, ins in ipairs(list) do
+         if ins.write then written[ins.slot], written[ins.slot:gsub("[*#]/$", "")] = true, true end
+      end
+   end
+   for _, list in pairs(lists) do
+      for _, ins in ipairs(list) do ins.is_written = written[ins.slot] end
+   end
 end
 
 -- --- questions about marked instructions ---

@@ -1,6 +1,6 @@
 --- Tells state in a captured variable from its harmless uses. Each write is state, unless it is:
 ---
----     scratch   no call reads what an earlier call has left (scratch.lua)
+---     scratch   no call reads what an earlier call has left (scratch.lua, leftovers.lua)
 ---     a cache   a lookup has missed, and the value is computed from the lookup's key alone
 ---               (caches.lua has the further conditions)
 ---     a setup   the same without a key
@@ -9,6 +9,7 @@ local bytecode = require "tidemill.analysis.bytecode"
 local caches = require "tidemill.tools.lint.caches"
 local captured = require "tidemill.compile.captured"
 local flow = require "tidemill.analysis.flow"
+local leftovers = require "tidemill.tools.lint.leftovers"
 local scratch = require "tidemill.tools.lint.scratch"
 local summary = require "tidemill.analysis.summary"
 
@@ -19,6 +20,9 @@ local M = {}
 local makes_table, origins = bytecode.makes_table, flow.origins
 local begins, reached, values_of = accesses.begins, accesses.reached, accesses.values_of
 local input_of, names_of, uses_only = accesses.input_of, accesses.names_of, accesses.uses_only
+
+local LEFTOVERS = "the captured list %q may still hold values of an earlier record when it is \z
+   read; make a new list in each call (if it is meant, add -- lint: ignore T103)"
 
 ---@param slot string
 ---@return boolean
@@ -292,10 +296,13 @@ end
 ---@return boolean
 local function is_harmless(lists, frame, write)
    local is_class = write.op == "TSETS" and write.constant == "__index" and write.a == write.b
-   return is_class or write.fills or write.effect.clears or evicts(lists[frame], write)
-      or counts_entries(lists[frame], write) or sets_up(lists, frame, write)
-      or scratch.is_scratch(lists, write)
-      and not scratch.reads_leftovers(lists, lists[frame], write)
+   if is_class or write.fills or write.effect.clears or evicts(lists[frame], write)
+      or counts_entries(lists[frame], write) or sets_up(lists, frame, write) then
+      return true
+   end
+   if not scratch.is_scratch(lists, write) then return false end
+   write.leftovers = leftovers.are_read(lists, lists[frame], write)
+   return write.leftovers ~= "surely"
 end
 
 --- Add the writes of a call that keep state: the first one for each variable. A line counts once,
@@ -338,6 +345,7 @@ function M.find(functions)
       end
       scratch.mark_partial(lists, frames)
    end
+   accesses.mark_written(lists)
    for _, frames in ipairs(calls) do
       for _, frame in ipairs(frames) do add_states(found, places, lists, frame) end
    end
@@ -388,7 +396,7 @@ local function is_read_elsewhere(lists, write)
    return false
 end
 
---- T103, where a cache may be state.
+--- T103, where a cache or a scratch list may be state.
 ---@param script table of tools/lint.lua, after M.states
 ---@param report function
 function M.doubts(script, report)
@@ -402,6 +410,9 @@ function M.doubts(script, report)
       local looked_up = {}
       for _, ins in ipairs(list) do
          if ins.is_doubted then doubt(ins.write) end
+         if ins.leftovers == "maybe" then
+            report("T103", ins.write, LEFTOVERS:format(ins.write.name))
+         end
          if ins.is_lookup then looked_up[ins.slot] = has_key(ins.slot) end
          if ins.fills and looked_up[ins.slot] and is_read_elsewhere(lists, ins) then
             doubt(ins.write)

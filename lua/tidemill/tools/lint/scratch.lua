@@ -2,18 +2,13 @@
 --- call may, the variable is *scratch*, and captured.lua lets it pass.
 local accesses = require "tidemill.tools.lint.accesses"
 local bytecode = require "tidemill.analysis.bytecode"
-local flow = require "tidemill.analysis.flow"
 
 local M = {}
 
 local begins, reached, values_of = accesses.begins, accesses.reached, accesses.values_of
-local names_of, origins = accesses.names_of, flow.origins
 
 local LOOP_ENDS = { FORI = "FORL", ISNEXT = "ITERN" }
 local CLEARS = { clears = true }
-
--- The functions that read a list to its end, unless they get so many arguments.
-local READS_ALL = { concat = 4, unpack = 3, ipairs = 2, pairs = 2 }
 
 --- The first instruction of a loop whose body is only a write of nil; else nil.
 ---@param list table[]
@@ -96,7 +91,7 @@ end
 local function note_entries(only, list, ins)
    local slot = ins.op == "TGETV" and ins.slot and ins.slot:match("^(.*/)%*/$")
    if slot then
-      local key = tostring(list) .. table.concat(names_of(list, ins, ins.c), " ")
+      local key = tostring(list) .. table.concat(accesses.names_of(list, ins, ins.c), " ")
       only[slot] = (only[slot] == nil or only[slot] == key) and key
    end
    for _, load in ipairs(ins.op ~= "LEN" and opened_by(ins) or {}) do only[load.slot] = false end
@@ -127,7 +122,7 @@ end
 ---@param ins table
 ---@param write table
 ---@return boolean
-local function replaces(list, ins, write)
+function M.replaces(list, ins, write)
    if not (ins.write and begins(write.slot, ins.slot)) then return false end
    if ins.slot == write.slot and not has_slot_of(ins, write) then return false end
    for _, value in ipairs(ins.slot ~= write.slot and values_of(list, ins) or {}) do
@@ -142,20 +137,22 @@ end
 ---@param write table
 ---@param first integer
 ---@param known table<table, table> the results for helpers; empty while one is being followed
+---@param rule {replaces: function, meets: function}? in place of the functions of this file
 ---@return table? instruction the first that does
 ---@return boolean? always_replaces
-function M.find_old_read(lists, list, write, first, known)
+function M.find_old_read(lists, list, write, first, known, rule)
+   rule = rule or { replaces = M.replaces, meets = meets }
    local found, may_keep = nil, false
    local function goes_on(ins)
-      if replaces(list, ins, write) then return false end
+      if rule.replaces(list, ins, write) then return false end
       local reads, has_replaced = nil, ins.helpers[1] ~= nil
       for _, helper in ipairs(ins.helpers) do
          local own = lists[helper]
-         local result = known[own] or { M.find_old_read(lists, own, write, 1, known) }
+         local result = known[own] or { M.find_old_read(lists, own, write, 1, known, rule) }
          known[own] = result
          reads, has_replaced = reads or result[1], has_replaced and result[2] == true
       end
-      if ins.at >= first and meets(list, ins, write, reads) then
+      if ins.at >= first and rule.meets(list, ins, write, reads) then
          found = found and found.at < ins.at and found or ins
       end
       return not has_replaced
@@ -173,118 +170,6 @@ end
 function M.is_read_later(lists, write)
    for frame, list in pairs(lists) do
       if not frame.caller and M.find_old_read(lists, list, write, 1, {}) then return true end
-   end
-   return false
-end
-
---- Whether a register has the same values in each call: it rests on no argument and no counter.
----@param list table[]
----@param ins table
----@param register integer
----@return boolean
-local function is_fixed(list, ins, register)
-   local all = origins(list, ins, register)
-   if #all ~= 1 or all[1].at >= ins.at and all[1].op ~= "ITERC" then return false end
-   for _, read in ipairs(all[1].reads) do
-      if not is_fixed(list, all[1], read) then return false end
-   end
-   return not accesses.input_of(list, all[1])
-end
-
---- Whether a write at a computed position may fill other positions in each call. A fixed loop does
---- so if a round may skip the write, or break.
----@param list table[]
----@param write table
----@return boolean
-local function fills_unevenly(list, write)
-   if write.op ~= "TSETV" then return false end
-   if not is_fixed(list, write, write.c) then return true end
-   local head = origins(list, write, write.c)[1]
-   local last = head.op == "FORI" and list[head.goal - 1]
-      or head.op == "ITERC" and list[head.at + 1]
-   if not last then return false end
-   local function goes_on(ins) return not (ins.write and ins.slot == write.slot) end
-   return reached(list, last.goal, goes_on)[last.at]
-      or reached(list, last.goal, function(ins) return ins ~= last end)[last.at + 1] or false
-end
-
---- Whether a function may come to an instruction before it has set a literal position.
----@param list table[]
----@param reader table
----@param named table an access of that position
----@return boolean
-local function may_be_unset(list, reader, named)
-   return reached(list, 1, function(ins)
-      return not (ins.op == "TSETB" and ins.slot == named.slot and ins.c == named.c)
-   end)[reader.at] ~= nil
-end
-
---- Whether an instruction reads a fixed position of a write's list, which it has not set itself.
----@param list table[]
----@param ins table
----@param write table
----@return boolean
-local function reads_position(list, ins, write)
-   if not ins.slot or ins.slot:sub(1, -3) ~= write.slot:sub(1, -3) then return false end
-   if ins.op == "TGETV" then return is_fixed(list, ins, ins.c) end
-   return has_slot_of(ins, write) and may_be_unset(list, ins, ins)
-end
-
---- Whether an instruction reads positions of a write's list, however many this call has filled.
----@param list table[]
----@param ins table
----@param write table
----@return boolean
-local function reads_blindly(list, ins, write)
-   if ins.op:find("^TGET[BV]") then return reads_position(list, ins, write) end
-   local name = ins.op:find("^CALL") and (origins(list, ins, ins.a)[1] or ins).constant
-   if not (ins.op == "LEN" or READS_ALL[name]) or not M.sees(ins, write) then return false end
-   local last = name and ins.reads[READS_ALL[name] + 1]
-   return not last or is_fixed(list, ins, last)
-end
-
---- Whether a function empties or replaces a write's table, on each path through an instruction.
----@param list table[]
----@param write table
----@param through table? by default, one path is enough
----@return boolean
-local function empties(list, write, through)
-   local function keeps(ins) return ins.slot == write.slot or not replaces(list, ins, write) end
-   if through and not reached(list, 1, keeps)[through.at] then return true end
-   for at in pairs(reached(list, through and through.at or 1, keeps)) do
-      if through and bytecode.returns(list[at]) then return false end
-      if not through and not keeps(list[at]) then return true end
-   end
-   return through ~= nil
-end
-
----@param lists tidemill.Accesses
----@param write table
----@param reader table
----@return boolean
-local function gets_emptied(lists, write, reader)
-   for _, list in pairs(lists) do
-      local through = list[reader.at] == reader and reader or list[write.at] == write and write
-      if empties(list, write, through or nil) then return true end
-   end
-   return false
-end
-
---- Whether a function may read positions of a list that only an earlier call has filled.
----@param lists tidemill.Accesses
----@param own table[] the list of the write
----@param write table
----@return boolean
-function M.reads_leftovers(lists, own, write)
-   if not write.slot:find("#/$") then return false end
-   local varies = fills_unevenly(own, write)
-   for _, list in pairs(varies and lists or write.op == "TSETB" and { own } or {}) do
-      for _, ins in ipairs(list) do
-         if reads_blindly(list, ins, write) and (varies or may_be_unset(own, ins, write))
-            and not gets_emptied(lists, write, ins) then
-            return true
-         end
-      end
    end
    return false
 end

@@ -1,6 +1,5 @@
 -- Goal: a variable is scratch only if no call can read what an earlier call has left in it.
 local v2 = require "refusals"
-require "table.clear"
 
 local function job(body)
    return "local t, n, x = {}, 0 local function f(k) return k end events:map(function(e) " .. body
@@ -53,39 +52,3 @@ it("a write into one entry leaves the others as earlier calls have written them"
       v2.passes(ROWS .. job(body))
    end
 end)
-
-local SPLIT = "local cells, THIRD, AT = {}, 3, { name = 3 } local function split(line) \z
-   local m = 0 for w in line:gmatch('%S+') do m = m + 1 cells[m] = w end return m end "
-
-for _, body in ipairs {
-   "for i = 1, e.n do t[i] = e.v end f(t[2])", "for i, v in ipairs(e) do t[i] = v end f(t[1])",
-   "split(e) f(cells[3])", "split(e) f(table.concat(cells))", "f(cells[split(e) and 3])",
-   "for i = 1, split(e) do f(cells[i]) end f(cells[THIRD])",
-   "for i = 1, split(e) do f(cells[i]) end f(cells[AT.name])",
-   "for i = 1, e.n do t[i] = e.v end for i = 1, 3 do f(t[i]) end",
-   "for i = 1, e.n do t[i] = e.v end f(unpack(t, 1, 3))",
-   "for i = 1, e.n do t[i] = e.v end f(table.concat(t, ',', 1, 3))",
-   "for i = 1, 3 do if e[i] then t[i] = e[i] end end f(table.concat(t))",
-   "for i, k in ipairs(AT) do if e[k] then t[i] = e[k] end end f(table.concat(t))",
-   "for i = 1, 3 do t[i] = e[i] if e.last == i then break end end f(table.concat(t))",
-   "local m = 0 for _ in f(e) do m = m + 1 end for i = 1, m do t[i] = e.v end f(#t)",
-   "x = x or {} for i = 1, e.n do x[i] = e.v end f(table.concat(x))",
-   "if e.bad then table.clear(t) end for i = 1, e.n do t[i] = e.v end f(t[2])",
-} do
-   it("a short record leaves the end of a list: " .. body, function()
-      v2.refuses(SPLIT .. job(body), "T103")
-   end)
-end
-
-for _, body in ipairs {
-   "for i = 1, 3 do t[i] = e[i] end f(t[2])", "for i = 1, THIRD do t[i] = e[i] end f(t[2])",
-   "for i = 1, #AT do t[i] = e[AT[i]] end f(unpack(t))",
-   "for i, k in ipairs(AT) do t[i] = e[k] end f(table.concat(t))",
-   "for i = 1, 3 do if e[i] then t[i] = e[i] else t[i] = '' end end f(table.concat(t))",
-   "for i = 1, 3 do if not e[i] then return end t[i] = e[i] end f(table.concat(t))",
-   "for i = 1, e.n do t[i] = e.v end for i = 1, e.n do f(t[i]) end",
-   "t[2] = nil for i = 1, e.n do t[i] = e.v end f(t[2])", "table.clear(cells) split(e) f(cells[3])",
-   "local m = 0 for w in f(e) do m = m + 1 t[m] = w end f(table.concat(t, ',', 1, m))",
-} do
-   it("no position is left over: " .. body, function() v2.passes(SPLIT .. job(body)) end)
-end
