@@ -106,6 +106,8 @@ for _, way in ipairs {
    { "A", ARRAY, "return bump(cast('struct { int n; } *', A))" },
    { "T", ARRAY .. "T.one = ffi.new('struct { int n; }')", "return aside(bump, T.one)" },
    { "P", ARRAY .. "local P = A + 1 _G.keep = A", "return bump(P)" },
+   { "P", ARRAY .. "local P = ffi.new('char *[2]')",
+      "fill(P, 1, cast('char *', P)[0] + 1) return cast('char *', P)[0]" },
    { "B", BUFFER, "return #B:put('x')" },
 } do
    it(("noticed: %s %s"):format(way[2], way[3]), function()
@@ -137,7 +139,11 @@ for _, way in ipairs {
    { ROWS, "return { n = R[e.n].n }", "return bump(e)" },
    { ARRAY, "return A[e.n].n + aside(cast, 'int *', A)[0]" },
    { ARRAY .. "T = { ffi.typeof('int[9]'), ffi.new('int', 7), ffi.cast('int *', 8), ffi.C, \z
-      ffi.cast('struct { int n; } *', 8)[0] }", "return #T" },
+      ffi.cast('struct { int n; } *', 8)[0], ffi.cast('int (*)[2]', 8), \z
+      ffi.new('int *const', cast('int *', 8)) }", "return aside(type, T)" },
+   { ARRAY .. "for i = 1, 20000 do T[i] = { data = A } end", "return aside(type, T)" },
+   { ARRAY .. "for i = 1, 600000 do T[i] = i end", "return ('%d'):format(T[e.n])" },
+   { BUFFER .. "--[[ -- lint: ignore T103 ]]", "return B:reset():put(e.n):tostring()" },
    { ARRAY .. "local re = mill.regex('(a+)')", "return (re:match(mill.json.encode(e) .. 'a'))" },
    { BUFFER .. "B:put('x')", "return B:tostring()" },
    { "", "return require('m').n" },

@@ -215,6 +215,18 @@ function Summary:only_reads()
    return not has_writer((reach(self.f, true)))
 end
 
+--- Whether it may pass memory that it has captured to a function of C, which may change that.
+---@return boolean
+function Summary:may_pass_memory()
+   local first = self:effects().frames[1]
+   for holder in pairs(first and first.may_change and self:reach() or {}) do
+      for _, value in next, reached_by(holder) do
+         if library.is_memory(value) then return true end
+      end
+   end
+   return false
+end
+
 --- A function is *tame* if it surely changes no variable. Then its arguments and results do not
 --- change between its calls. No function that it can reach may change one directly either, since
 --- the analysis relies on the present values of variables.

@@ -35,15 +35,17 @@ local NEAR_PLACES, NEAR_MEMBERS = 2000, 100
 local TOO_LARGE = "%s captures tables that the job may change, and they are too large to watch in "
    .. "full, so a change may get no warning; keep state with map_with_state"
 
+local MEANT = "local ([%w_, ]+)=[^\n]-%-%-%s*lint: ignore [^\n]-T103"
 local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 
---- A *place* is a table, a variable or a coroutine. A *row* is a small table that has no place, and
---- is hashed as a part of the table that holds it.
+--- A *place* is a table, a variable, a coroutine or memory. A *row* is a small table that has no
+--- place, and is hashed as a part of the table that holds it.
 ---@class tidemill.Watched
 ---@field read fun(): table gives what it holds now
 ---@field text string|false the warning; false if it is known to change
 ---@field label string of the operator that reaches it
 ---@field kept table? the members of a weak table, so that the collector leaves them
+---@field size integer? of memory, which `read` hashes at once
 
 --- Some members of a place, in the order of `next`. That order lasts while the table is unchanged.
 ---@class tidemill.Piece
@@ -62,9 +64,9 @@ local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 ---@field seen table<any, integer> the values that count by their address, and from which round on
 ---@field variables table<string, true> the ids of those that have a place
 ---@field reported table<any, true> the tables, and the ids of variables, that are known to change
+---@field meant table<string, true> the names of the locals whose line says to ignore T103
 ---@field cut table<string, true> the labels of the places that a limit has cut off
 ---@field buffer string.buffer for the bytes of a piece
----@field hashed integer further bytes of that piece, which were hashed where they lie
 local Watch = {}
 Watch.__index = Watch
 
@@ -103,26 +105,31 @@ local function is_scalar(value)
    return kind == "number" or kind == "string" and #value <= TEXT_MAX or kind == "boolean"
 end
 
---- The size of a string buffer, or of an array or struct of the FFI. A pointer or a reference has
---- none, since its memory may be gone.
----@param value any
----@return integer?
-local function size_of(value)
-   if type(value) == "userdata" and getmetatable(value) == "buffer" then return #value end
-   if not (library.is_memory(value) and pcall(ffi.string, value, 0)) then return nil end
-   return not tostring(ffi.typeof(value)):find("[*&]") and ffi.sizeof(value) or nil
-end
-
 ---@param read fun(): table
 ---@param label string
 ---@param text string|false
-function Watch:add_place(read, label, text)
+---@param size integer?
+function Watch:add_place(read, label, text, size)
    if #self.places == PLACES_MAX then
       self.cut[label] = true
       return
    end
    local kept = is_weak(read()) and merged(read()) or nil
-   table.insert(self.places, { read = read, label = label, text = text, kept = kept })
+   table.insert(self.places, { read = read, label = label, text = text, kept = kept, size = size })
+end
+
+--- Add a string buffer, or an array or struct of the FFI. The target of a pointer or a reference
+--- may be freed, so it is never read.
+---@param value any
+---@param label string
+---@param text string|false
+function Watch:add_memory(value, label, text)
+   if not text or self.cut[label] or not pcall(ffi.string, value, 0) then return end
+   local name = type(value) == "cdata" and tostring(ffi.typeof(value))
+   if name and (name:find("[&(]") or name:find("%*[^[]*$")) then return end
+   local function size() return name and (ffi.sizeof(value) or 0) or #value end
+   self:add_place(function() return { C.mill_hash(ffi.cast("const char *", value), size()) } end,
+      label, text .. " (if it is only scratch, add -- lint: ignore T103 to its `local`)", size())
 end
 
 ---@param id string as in tidemill.Variable
@@ -133,7 +140,7 @@ function Watch:add_variable(id, name, label, read)
    if self.variables[id] then return end
    self.variables[id] = true
    local text = label .. " " .. captured.text_of { how = "has seen a change of", name = name }
-   self:add_place(read, label, not self.reported[id] and text)
+   self:add_place(read, label, not (self.reported[id] or self.meant[name]) and text)
 end
 
 ---@param globals table
@@ -198,11 +205,13 @@ end
 ---@param text string|false
 function Watch:add_value(value, label, text)
    local kind = type(value)
-   if kind == "nil" or kind == "cdata" or is_scalar(value) or self.seen[value] then return end
+   if kind == "nil" or is_exact(value) or is_scalar(value) or self.seen[value] then return end
    self.seen[value] = self.round
    local modules = environment.modules_of(value)
    if kind == "table" and not fingerprint.is_ours(value) then -- the engine's objects have caches
       self:add_place(function() return value end, label, not self.reported[value] and text)
+   elseif library.is_memory(value) then
+      self:add_memory(value, label, text)
    elseif library.is_resumable(value) then
       self:add_place(function() return progress_of(value) end, label, text)
    elseif library.is_of_script(value) then
@@ -230,14 +239,16 @@ end
 --- Add what an operator's function may change unnoticed.
 ---@param operator table
 ---@param known tidemill.Summary
----@param may_call_c boolean? then any call may change what it gets
+---@param may_call_c boolean?
 function Watch:add_doubts(operator, known, may_call_c)
    local effects = known:effects()
    for t, change in pairs(effects.doubted) do
       local text = captured.warning_of(change, operator, known.f)
       self:add_value(t, operator.label, not self.reported[change.id] and text)
    end
-   if may_call_c or not known:only_reads() then self:add_value(known.f, operator.label, false) end
+   if may_call_c and known:may_pass_memory() or not known:only_reads() then
+      self:add_value(known.f, operator.label, false)
+   end
    if next(effects.changes) then self:add_givers(operator, known.f) end
 end
 
@@ -325,10 +336,7 @@ function Watch:put(value, room, round)
    elseif is_exact(value) then
       buffer:encode(tostring(value))
    else
-      local size = size_of(value) or 0
       buffer:putf("%p;", value)
-      if size > 0 then buffer:encode(C.mill_hash(ffi.cast("const char *", value), size)) end
-      self.hashed = self.hashed + size
    end
    return room
 end
@@ -339,12 +347,11 @@ end
 ---@return any last their last key; nil at the end of the table
 function Watch:hash(piece)
    local held, buffer, round, last = piece.place.read(), self.buffer:reset(), piece.round, nil
-   self.hashed = 0
    if not rawequal(piece.after, nil) and rawequal(rawget(held, piece.after), nil) then return end
    for key, value in next, held, piece.after do
       self:put(key, ROW_MAX, round)
       self:put(value, ROW_MAX, round)
-      if #buffer + self.hashed >= BYTES_PER_BATCH then
+      if #buffer >= BYTES_PER_BATCH then
          last = key
          break
       end
@@ -379,7 +386,11 @@ end
 ---@return tidemill.Watch
 local function new_watch(plan, summary_of)
    local self = setmetatable({ places = {}, pieces = {}, explored = 0, round = 0, seen = {},
-      variables = {}, reported = {}, cut = {}, buffer = require("string.buffer").new() }, Watch)
+      variables = {}, reported = {}, meant = {}, cut = {},
+      buffer = require("string.buffer").new() }, Watch)
+   for names in table.concat(plan.texts or {}, "\n"):gmatch(MEANT) do
+      for name in names:gmatch("[%w_]+") do self.meant[name] = true end
+   end
    local uses = {}
    for _, operator in ipairs(plan.operators) do
       for _, f in ipairs(captured.functions_of(operator.node)) do
@@ -402,7 +413,7 @@ function Watch:compare(piece)
       doubts.say(text, text)
       piece.place.text = false
    end
-   return PIECE_COST + #self.buffer + self.hashed
+   return PIECE_COST + #self.buffer + (piece.place.size or 0)
 end
 
 --- Make the function that C calls between two batches, and after the last one.
