@@ -2,21 +2,24 @@
 --- through the list. The function returns the list, or passes the elements to `emit`, its last
 --- parameter.
 local aggregates = require "tidemill.api.aggregates"
+local doubts = require "tidemill.api.doubts"
 local field_names = require "tidemill.api.field_names"
 local options = require "tidemill.api.options"
 local results = require "tidemill.api.results"
 
 local M = {}
 
---- Whether a function takes `emit`, after the record (or key and value, or key, value and window).
+--- The parameters for a node's results: a record, or key and value, or key, value and window.
+local function record_parameters(node) return node.windowed and 3 or node.keyed and 2 or 1 end
+
+--- Whether a function takes `emit`, after the record.
 local function takes_emit(name, stream, f)
    local info = debug.getinfo(f, "u")
    if info.isvararg then
       options.fail("%s: cannot tell whether a function of (...) takes emit; name its parameters",
          name)
    end
-   local node = stream.node
-   return info.nparams > (node.windowed and 3 or node.keyed and 2 or 1)
+   return info.nparams > record_parameters(stream.node)
 end
 
 local function take_function(name, stream, f)
@@ -29,12 +32,49 @@ local function bad_list(v)
    error(("returned %s, not a list"):format(type(v)), 0)
 end
 
+local HOLE = "returned a list with a nil in it, and the elements after it are dropped; append \z
+   with list[#list + 1] = value"
+local NAMED = "returned a table with named fields, which gives no record; return { record }"
+local BESIDE_EMIT = "its function's parameter %q is emit, so the list that it returns is \z
+   dropped; remove that parameter, or call it for each element"
+
+--- Make the functions that warn, once for each reason, of results that give no records.
+---@return table {hole = function(), rest = function(list, length), beside_emit = function(result)}
+local function make_checks(linker, node)
+   local said, checks = {}, {}
+   local function say(reason)
+      if said[reason] then return end
+      said[reason] = true
+      local emit = node.emits and debug.getlocal(node.fn, record_parameters(node.input) + 1)
+      local text = linker.plan.operators[node.id].label .. ": " .. reason:format(emit)
+      doubts.say(text, text)
+   end
+   function checks.hole() say(HOLE) end
+   function checks.rest(list, length)
+      local key = next(list, length > 0 and length or nil)
+      if type(key) == "number" and key > length then say(HOLE) end
+      if type(key) == "string" and length == 0 and key ~= "n" then say(NAMED) end
+   end
+   function checks.beside_emit(result)
+      if type(result) == "table" and next(result) ~= nil then say(BESIDE_EMIT) end
+   end
+   return checks
+end
+
+---@return string name of a function of make_checks, in the loop
+local function check_of(w, node, name)
+   return w:made(("e%d_%s"):format(node.id, name), node, make_checks, name)
+end
+
 --- All elements of a returned list must be pairs before the first one goes on.
 ---@return number the length of the list, which ends at its first nil
-local function check_pairs(list, n)
+local function check_pairs(list, n, on_hole)
    for i = 1, n do
       local e = list[i]
-      if e == nil then return i - 1 end
+      if e == nil then
+         on_hole()
+         return i - 1
+      end
       if type(e) ~= "table" then
          error(("returned %s in its list, not {key, value}"):format(type(e)), 0)
       end
@@ -50,9 +90,10 @@ local function call_for_list(w, node, gives_pairs, keeps_key)
    w:add("local %s = %s(%s)", list, w:function_of(node),
       keeps_key and w:value_arguments(node.fn) or w:arguments(node.fn))
    w:add("if type(%s) ~= 'table' then bad_list(%s) end m%d = #%s", list, list, d, list)
+   w:add("%s(%s, m%d)", check_of(w, node, "rest"), list, d)
    if gives_pairs then
       w:constant("check_pairs", check_pairs)
-      w:add("m%d = check_pairs(%s, m%d)", d, list, d)
+      w:add("m%d = check_pairs(%s, m%d, %s)", d, list, d, check_of(w, node, "hole"))
    end
    return list
 end
@@ -92,8 +133,8 @@ local function call_with_emit(w, node)
    local list = w:fresh("list")
    local take = w:made(("e%d_take"):format(node.id), node, make_emitter, "take")
    w:add("%s()", take) -- drops what a failed call left behind
-   w:add("%s(%s, %s)", w:function_of(node), w:arguments(node.fn),
-      w:made(("e%d_emit"):format(node.id), node, make_emitter, "emit"))
+   w:add("%s((%s(%s, %s)))", check_of(w, node, "beside_emit"), w:function_of(node),
+      w:arguments(node.fn), w:made(("e%d_emit"):format(node.id), node, make_emitter, "emit"))
    w:add("local %s %s, m%d = %s()", list, list, w.depth, take)
    return list
 end
@@ -115,8 +156,8 @@ end
 local function take_element(w, node, name, list)
    local d = w.depth - 1
    w:add("local %s = %s[j + 1]", name, list)
-   w:add("if %s == nil then cnt[%d].elements = cnt[%d].elements - (m%d - j) break end", name,
-      node.id, node.id, d)
+   w:add("if %s == nil then %s() cnt[%d].elements = cnt[%d].elements - (m%d - j) break end", name,
+      check_of(w, node, "hole"), node.id, node.id, d)
    w:unmark(name)
 end
 
