@@ -10,6 +10,7 @@ local makes_table = bytecode.makes_table
 
 local KEY_FIRST = { filter = true, map = true, flat_map = true, map_to_pair = true, key_by = true,
    map_keys = true }
+local VALUE_FIRST = { map_values = true, flat_map_values = true }
 local FOLDS = { sum = true, min = true, max = true, avg = true, count = true }
 local MAKES_KEY = { key_by = true, map_keys = true, map_to_pair = true }
 
@@ -69,6 +70,22 @@ local function check_key_as_value(input, f, key, report)
    end
 end
 
+--- A helper such as `split(text, separator)` gets the key for its optional parameter.
+---@param f any that gets the value first
+---@param report tidemill.ReportMistake
+local function check_key_as_option(f, report)
+   local name = bytecode.reach(f)[1] and debug.getlocal(f, 2)
+   if not name or name:find("^ke?y?$") then return end
+   local list = bytecode.instructions(f)
+   for at, ins in ipairs(list) do
+      local into = ins.op == "ISTC" and ins.a or ins.op == "IST" and 1
+      if into and ins.d == 1 and list[at + 2].first == into and not flow.writer(list, ins, 1) then
+         return report("T116", ("its function gets the key as %s, so its default is never used; "
+            .. "write function(value) return f(value) end"):format(name))
+      end
+   end
+end
+
 ---@param f any
 ---@return boolean whether its first result is always a new table
 local function returns_table(f)
@@ -116,7 +133,7 @@ end
 function M.functions_of(node)
    if KEY_FIRST[node.kind] or node.gets_key_first then return { node.fn }, 0 end
    local list = {}
-   if node.kind == "map_values" or node.gets_value_first or node.window and FOLDS[node.combine] then
+   if VALUE_FIRST[node.kind] or node.gets_value_first or node.window and FOLDS[node.combine] then
       list = { node.fn, unpack(node.other_fns or {}) }
    end
    for _, part in ipairs(node.parts or {}) do list[#list + 1] = part.fn end
@@ -132,6 +149,7 @@ function M.check(node, report)
    for _, f in ipairs(functions) do
       check_key_as_value(input, f, key, report)
       check_list_key(input, f, key, report)
+      if key == 1 then check_key_as_option(f, report) end
    end
 end
 
