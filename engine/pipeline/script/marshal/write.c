@@ -411,7 +411,7 @@ static bool loses_texts(const struct writer *w, GCtab *t, const GCtab *texts)
 
 /* Note whether a table would change when it is read back: a table that a function captured becomes
  * another table, and a metatable is lost. */
-static void look_at(struct writer *w, GCtab *t, struct texts texts)
+static void look_at(struct writer *w, GCtab *t, struct spelling texts)
 {
     bool loses_meta = tabref(t->metatable) != NULL && texts.of == NULL &&
                       !(texts.is_object && length_of(t, false) == 0);
@@ -443,7 +443,7 @@ static void pack_object(struct writer *w, GCtab *t, GCtab *texts, size_t depth)
     w->members->size = first;
 }
 
-static void pack_partial(struct writer *w, GCtab *t, struct texts texts, size_t depth)
+static void pack_partial(struct writer *w, GCtab *t, struct spelling texts, size_t depth)
 {
     struct partial_walk walk = partial_begin(w->context, t);
     uint32_t count = 0;
@@ -486,10 +486,13 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
     if (w->b->failed) {
         return;
     }
-    struct texts texts = texts_of(w->context, t);
+    struct spelling texts = texts_of(w->context, t);
     if (partial_has_rest(t)) {
         pack_partial(w, t, texts, depth);
         return;
+    }
+    if (tabref(t->metatable) != NULL && texts.of == NULL) {
+        marshal_note_inherited(w->L, t);
     }
     if (w->captured != NULL && !w->changes) {
         look_at(w, t, texts);
@@ -574,7 +577,7 @@ static bool is_plain(struct writer *w, GCtab *t, size_t depth, int64_t *room)
     if (t == w->null) {
         return true;
     }
-    struct texts texts = texts_of(w->context, t);
+    struct spelling texts = texts_of(w->context, t);
     look_at(w, t, texts);
     *room -= marshal_places(t);
     bool is_so = !w->changes && *room >= 0 && depth <= LIMIT_VALUE_DEPTH_MAX &&
@@ -705,7 +708,7 @@ static void json_object(struct writer *w, GCtab *t, GCtab *texts, size_t depth)
     w->members->size = first;
 }
 
-static void json_partial(struct writer *w, GCtab *t, struct texts texts, size_t depth)
+static void json_partial(struct writer *w, GCtab *t, struct spelling texts, size_t depth)
 {
     struct partial_walk walk = partial_begin(w->context, t);
     char sign = '{';
@@ -745,10 +748,13 @@ static void json_table(struct writer *w, GCtab *t, size_t depth)
     if (w->b->failed) {
         return;
     }
-    struct texts texts = texts_of(w->context, t);
+    struct spelling texts = texts_of(w->context, t);
     if (partial_has_rest(t)) {
         json_partial(w, t, texts, depth);
         return;
+    }
+    if (tabref(t->metatable) != NULL && texts.of == NULL) {
+        marshal_note_inherited(w->L, t);
     }
     int32_t length = length_of(t, texts.is_object);
     if (length < 0) {

@@ -32,21 +32,24 @@ static inline struct writer writer_of(lua_State *L, GCtab *context, struct buffe
 }
 
 /* The hidden texts of a table's numbers and nulls (values/spelling.lua). */
-struct texts {
+struct spelling {
     GCtab *of; /* NULL: the table has no texts */
     bool is_object;
 };
 
-static inline struct texts texts_of(const GCtab *context, const GCtab *t)
+static inline struct spelling texts_of(const GCtab *context, const GCtab *t)
 {
     const GCtab *meta = tabref(t->metatable);
     if (meta == NULL || meta->asize < 4 || !tvistab(arrayslot(meta, 1)) ||
         tabV(arrayslot(meta, 1)) != marshal_table(context, MARSHAL_MARK) ||
         !tvistab(arrayslot(meta, 2))) {
-        return (struct texts){.is_object = meta == marshal_table(context, MARSHAL_OBJECT)};
+        return (struct spelling){.is_object = meta == marshal_table(context, MARSHAL_OBJECT)};
     }
-    return (struct texts){tabV(arrayslot(meta, 2)), tvistruecond(arrayslot(meta, 3))};
+    return (struct spelling){tabV(arrayslot(meta, 2)), tvistruecond(arrayslot(meta, 3))};
 }
+
+/* Warn if a table that is written has a field only through __index (inherited.c). */
+void marshal_note_inherited(lua_State *L, GCtab *t);
 
 /* A table is a list if its names are 1 to n. An empty table is a list, unless it is marked as an
  * object.
