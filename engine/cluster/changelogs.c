@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "job/start/catalog/catalog.h"
-#include "pipeline/state/keys.h"
 #include "pipeline/state/shard_notes.h"
 
 #define NAME_BYTES_MAX 40 /* of an identity in the name of a topic */

@@ -1,6 +1,5 @@
 #include "cluster/cluster_status.h"
 
-#include "base/text.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/source/kafka/partition_list.h"
 

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "base/log.h"
-#include "base/text.h"
 #include "pipeline/state/shard_notes.h"
 
 #define ROSTER_NOTE      "changelogs"

@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "change/fork/reach.h"
-#include "change/fork/report.h"
 #include "command/comparing.h"
 #include "pipeline/script/values.h"
 #include "runtime/run/standard_output.h"

@@ -14,7 +14,6 @@
 #include "command/comparing.h"
 #include "command/outcome.h"
 #include "job/past/repaired.h"
-#include "pipeline/script/lua_state.h"
 #include "pipeline/script/values.h"
 #include "runtime/run/launch.h"
 #include "runtime/run/log_writer.h"

@@ -6,7 +6,6 @@
 
 #include "base/log.h"
 #include "change/fork/fork.h"
-#include "change/fork/report.h"
 #include "change/fork/timeline.h"
 #include "command/comparing.h"
 #include "command/outcome.h"

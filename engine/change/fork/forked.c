@@ -13,7 +13,6 @@
 #include "pipeline/receive/process.h"
 #include "pipeline/script/story/story_events.h"
 #include "pipeline/script/story/story_log.h"
-#include "pipeline/state/meta.h"
 #include "pipeline/state/store_folder.h"
 #include "runtime/run/log_writer.h"
 

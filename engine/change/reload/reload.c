@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/kinds.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "change/reload/candidate.h"

@@ -1,7 +1,6 @@
 #include "cluster/forward/marks_handover.h"
 
 #include "base/clock.h"
-#include "base/text.h"
 #include "cluster/forward/destination.h"
 #include "cluster/forward/forwarders.h"
 #include "cluster/forward/predecessor.h"

@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/failpoint.h"
-#include "base/text.h"
 #include "cluster/owners.h"
 #include "cluster/shard_keys.h"
 

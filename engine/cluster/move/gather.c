@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "base/tree.h"
 #include "cluster/agreement.h"
 #include "cluster/forward/marks_handover.h"

@@ -4,7 +4,6 @@
 
 #include <lauxlib.h>
 
-#include "base/text.h"
 #include "base/thread.h"
 #include "change/fork/forked_scope.h"
 #include "change/reload/trial.h"

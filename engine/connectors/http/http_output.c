@@ -13,7 +13,6 @@
  * META "h" target holds a u64: how many rows the output has numbered (manifest.first_row).
  */
 #include "base/clock.h"
-#include "base/text.h"
 #include "connectors/http/delivery.h"
 #include "pipeline/state/meta.h"
 

@@ -8,7 +8,6 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/json/json_scan.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/data/words.h"
 #include "pipeline/format/coding/packed_stream.h"
 
 #define KEPT_BYTES_MAX (4 * LIMIT_RECEIVE_BYTES)

@@ -4,7 +4,6 @@
 #include "connectors/postgres/postgres_text.h"
 #include "connectors/postgres/row_groups.h"
 #include "pipeline/data/json/json.h"
-#include "pipeline/output/sql/dialect.h"
 #include "pipeline/output/sql/statement.h"
 
 #define COPY_BYTES    (64 * KIB) /* the server works on one chunk while we write the next */

@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "pipeline/output/files/remote_roll.h"
 
 #define MARK_KEY       REMOTE_HIDDEN_FOLDER "/MARK"

@@ -14,7 +14,6 @@
 #include "base/text.h"
 #include "connectors/s3/object_list.h"
 #include "pipeline/format/coding/packer.h"
-#include "pipeline/source/source.h"
 
 #define RANGE_BYTES ((uint64_t)8 * MIB)
 #define STEP_BYTES  ((uint64_t)64 * KIB) /* stored checksums depend on it */

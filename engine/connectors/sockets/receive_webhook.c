@@ -19,7 +19,6 @@
 #include "pipeline/data/json/json_lines.h"
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/url_text.h"
-#include "pipeline/data/words.h"
 #include "pipeline/format/coding/encoding_check.h"
 #include "pipeline/format/coding/packed_stream.h"
 #include "pipeline/receive/http_guard.h"

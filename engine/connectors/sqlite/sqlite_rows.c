@@ -7,7 +7,6 @@
 
 #include "base/check.h"
 #include "base/hash.h"
-#include "pipeline/output/sql/dialect.h"
 #include "pipeline/output/sql/number_times.h"
 #include "pipeline/output/sql/statement.h"
 #include "pipeline/output/sql/window_times.h"

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/check.h"
 #include "formats/csv/csv.h"
 
 /* --- the script's side --- */

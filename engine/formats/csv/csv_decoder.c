@@ -9,7 +9,6 @@
  */
 #include <string.h>
 
-#include "base/check.h"
 #include "formats/csv/csv_comments.h"
 #include "formats/csv/csv_excel.h"
 #include "formats/csv/csv_format.h"

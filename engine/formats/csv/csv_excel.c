@@ -1,7 +1,6 @@
 #include "formats/csv/csv_excel.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "base/text.h"
 #include "base/unicode.h"

@@ -7,7 +7,6 @@
 #include "formats/csv/csv_blanks.h"
 #include "formats/csv/csv_comments.h"
 #include "formats/csv/csv_lines.h"
-#include "pipeline/format/column_names.h"
 #include "pipeline/format/w3c.h"
 
 /* The order matters: if several separators are possible and no row decides, the first wins. */

@@ -1,7 +1,5 @@
 #include "formats/csv/csv_rows.h"
 
-#include <string.h>
-
 #include "pipeline/format/column_names.h"
 
 static bool is_word_for_total(struct slice text)

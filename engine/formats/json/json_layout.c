@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/limits.h"
 #include "formats/json/json_plain.h"
 #include "pipeline/format/decoder.h"
 

@@ -5,8 +5,6 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "base/memory.h"
-#include "base/text.h"
 #include "job/epoch/rejects_text.h"
 #include "pipeline/state/meta.h"
 

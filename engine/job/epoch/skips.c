@@ -1,7 +1,5 @@
 #include "job/epoch/skips.h"
 
-#include <string.h>
-
 #include "base/check.h"
 #include "base/memory.h"
 #include "pipeline/state/meta.h"

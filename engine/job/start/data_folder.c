@@ -8,7 +8,6 @@
 
 #include "base/failpoint.h"
 #include "base/file.h"
-#include "base/log.h"
 #include "base/machine/environment.h"
 #include "base/memory.h"
 #include "base/text.h"

@@ -11,7 +11,6 @@
 #include "base/text.h"
 #include "base/tree.h"
 #include "job/start/kept_files.h"
-#include "job/start/removed.h"
 #include "job/start/set_aside.h"
 #include "pipeline/output/files/folder_mark.h"
 #include "pipeline/output/files/remote_roll.h"

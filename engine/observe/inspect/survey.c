@@ -2,7 +2,6 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "cluster/survey/survey_topic.h"
 
 #define STEP_MS           50

@@ -13,7 +13,6 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_read.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/output/row_fields.h"

@@ -15,7 +15,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/min_max.h"
 #include "operators/alerts/alert_form.h"
 #include "operators/alerts/alert_question.h"

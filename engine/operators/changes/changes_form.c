@@ -4,7 +4,6 @@
 #include "operators/changes/group_view.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/msgpack_member.h"
-#include "pipeline/data/msgpack_short.h"
 
 #define BYTES_MAX   (SIZE_MAX / 2)
 #define HIDDEN_KIND "current_rows"

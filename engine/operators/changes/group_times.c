@@ -5,7 +5,6 @@
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/changes/ledger_note.h"
-#include "pipeline/stage/shard.h"
 #include "pipeline/stage/types/state_note.h"
 
 static const struct note_type note_of_groups = {NOTE_OF_GROUPS, .numbers = 4};

@@ -24,7 +24,6 @@
 #include <string.h>
 
 #include "base/failpoint.h"
-#include "base/lock.h"
 #include "base/log.h"
 #include "operators/lookups/answer_cache.h"
 #include "operators/lookups/answer_field.h"

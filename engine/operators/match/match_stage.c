@@ -15,7 +15,6 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/stage/held.h"
-#include "pipeline/stage/shard.h"
 #include "pipeline/stage/types/state_map.h"
 
 #define LOADED_BYTES_MAX (16 * MIB) /* of the parts of earlier keys */

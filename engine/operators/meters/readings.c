@@ -20,7 +20,6 @@
 #include "operators/meters/bundles.h"
 #include "operators/meters/meter_store.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/stage/held.h"

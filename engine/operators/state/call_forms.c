@@ -3,11 +3,8 @@
 #include "operators/state/latest_form.h"
 #include "operators/state/state_value.h"
 #include "operators/state/timers.h"
-#include "pipeline/data/cell.h"
 #include "pipeline/data/key_value.h"
-#include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
-#include "pipeline/data/msgpack_short.h"
 #include "pipeline/state/value_version.h"
 
 #define AREAS (AREA_BIT(AREA_VALUE) | AREA_BIT(AREA_HELD))

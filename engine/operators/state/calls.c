@@ -7,7 +7,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/min_max.h"
-#include "pipeline/data/cell.h"
 #include "pipeline/data/time/timestamp.h"
 #include "pipeline/flow/jump.h"
 

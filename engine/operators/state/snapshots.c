@@ -14,7 +14,6 @@
 
 #include <string.h>
 
-#include "base/check.h"
 #include "operators/state/state_value.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/stage/shard.h"

@@ -24,7 +24,6 @@
 #include "operators/windows/fill_store.h"
 #include "operators/windows/unchanged.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/stage/shard.h"
 

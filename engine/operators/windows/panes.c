@@ -1,6 +1,5 @@
 #include "operators/windows/panes.h"
 
-#include "base/hash.h"
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "pipeline/data/keyset.h"

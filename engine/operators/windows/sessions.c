@@ -21,7 +21,6 @@
 #include "operators/windows/session_walk.h"
 #include "operators/windows/unchanged.h"
 #include "operators/windows/window_part.h"
-#include "pipeline/data/cell.h"
 #include "pipeline/data/numbers.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/flow/merge.h"

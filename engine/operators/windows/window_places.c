@@ -8,7 +8,6 @@
 #include "pipeline/data/aggregate/summary.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/flow/shuffle.h"
 #include "pipeline/state/value_version.h"
 
 #define BYTES_MAX   (SIZE_MAX / 2)

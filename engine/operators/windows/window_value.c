@@ -9,7 +9,6 @@
 #include "pipeline/data/aggregate/ranked.h"
 #include "pipeline/data/aggregate/summary.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"

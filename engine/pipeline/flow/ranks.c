@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "base/sift.h"
-#include "pipeline/data/cell.h"
 #include "pipeline/flow/shuffle.h"
 
 struct kept {

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/buffer.h"
-#include "base/error.h"
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/sift.h"

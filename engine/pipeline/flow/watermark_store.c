@@ -1,7 +1,4 @@
 /* The stored form of a watermark and its partitions. */
-#include <string.h>
-
-#include "base/check.h"
 #include "base/limits.h"
 #include "pipeline/flow/watermark.h"
 #include "pipeline/state/meta.h"

@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json_finite.h"
-#include "pipeline/data/key.h"
 #include "pipeline/format/column_names.h"
 #include "pipeline/format/w3c.h"
 

@@ -1,7 +1,6 @@
 #include "pipeline/format/side_ranges.h"
 
 #include <math.h>
-#include <string.h>
 
 #include "base/hash.h"
 #include "pipeline/data/address.h"

@@ -7,8 +7,6 @@
 #include "base/clock.h"
 #include "base/lock.h"
 #include "base/log.h"
-#include "base/memory.h"
-#include "base/text.h"
 #include "pipeline/state/meta.h"
 
 #define WARNING_PAUSE_US (60 * INT64_C(1000000))

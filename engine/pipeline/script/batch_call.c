@@ -8,7 +8,6 @@
 #include <lauxlib.h>
 
 #include "base/bytes.h"
-#include "base/check.h"
 #include "base/limits.h"
 #include "base/profile/activity.h"
 #include "pipeline/data/msgpack.h"

@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/hash.h"
 #include "base/log.h"
 #include "base/min_max.h"
 #include "base/profile/activity.h"
@@ -15,7 +14,6 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/script/block_times.h"
 #include "pipeline/script/dead_letter.h"
-#include "pipeline/script/host_epoch.h"
 #include "pipeline/script/letters/letter_routes.h"
 #include "pipeline/script/native_count.h"
 #include "pipeline/script/record_location.h"

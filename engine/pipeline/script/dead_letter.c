@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/check.h"
 #include "base/search.h"
 #include "base/text.h"
 #include "pipeline/data/cell.h"

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "pipeline/data/time/time_zone.h"
 #include "pipeline/flow/reject_outputs.h"
 #include "pipeline/format/side_shape.h"
 #include "pipeline/script/values.h"

@@ -8,7 +8,6 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/utf8.h"
 #include "pipeline/data/words.h"

@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/memory.h"
-#include "pipeline/source/reader.h"
 #include "pipeline/source/recorded_source.h"
 #include "pipeline/source/source.h"
 #include "pipeline/source/source_past.h"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
-#include "pipeline/data/key.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/types/item_key.h"

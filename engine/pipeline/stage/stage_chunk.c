@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/hash.h"
 #include "base/log.h"
 #include "base/min_max.h"
 #include "base/text.h"

@@ -1,8 +1,6 @@
 #include "pipeline/stage/state_view.h"
 
-#include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_exact.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/stage/state_form.h"

@@ -3,7 +3,6 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/memory.h"
-#include "pipeline/data/key.h"
 #include "pipeline/state/expiring/expiring_walk.h"
 #include "pipeline/state/keys.h"
 

@@ -3,12 +3,10 @@
 #include <errno.h>
 #include <pwd.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/memory.h"
-#include "base/tree.h"
 #include "job/start/backups/restore_swap.h"
 #include "job/start/backups/restored.h"
 #include "job/start/data_folder.h"

@@ -1,7 +1,5 @@
 #include "change/reload/repair/store_merge.h"
 
-#include <string.h>
-
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"

@@ -12,7 +12,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/min_max.h"
-#include "pipeline/source/source.h"
 
 #define ZFS_MAGIC 0x2fc12fc1
 

@@ -9,7 +9,6 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "pipeline/source/files/text_stream.h"
-#include "pipeline/source/source.h"
 
 #define STEP_BYTES (256 * KIB)
 

@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/text.h"
 #include "connectors/kafka/output/message_row.h"
 #include "connectors/kafka/output/topic_config.h"
 #include "pipeline/data/json/json.h"

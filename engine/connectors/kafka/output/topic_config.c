@@ -1,7 +1,5 @@
 #include "connectors/kafka/output/topic_config.h"
 
-#include <string.h>
-
 #include "base/failpoint.h"
 #include "base/limits.h"
 #include "pipeline/client/kafka_wait.h"

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/error.h"
 #include "base/memory.h"
 #include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/cell.h"

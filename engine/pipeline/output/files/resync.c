@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "base/hash.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"

@@ -2,7 +2,6 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "pipeline/data/json/json_read.h"
 #include "pipeline/data/json/json_spelling.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/output/sql/number_times.h"

@@ -9,7 +9,6 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
-#include "pipeline/flow/watermark.h"
 #include "pipeline/script/block_run.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/script/letters/route_text.h"

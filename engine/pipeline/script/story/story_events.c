@@ -2,7 +2,6 @@
 
 #include <lauxlib.h>
 
-#include "base/text.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/script/dead_letter.h"

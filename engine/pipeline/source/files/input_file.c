@@ -11,7 +11,6 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "pipeline/source/files/file_name.h"
-#include "pipeline/source/source.h"
 
 struct file_reading file_reading_of(const struct graph_source *graph)
 {
