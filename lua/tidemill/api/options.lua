@@ -202,11 +202,7 @@ end
 
 --- A set of names. They are given as a list, or on the command line as one string with commas.
 function checks.set(value, spec)
-   if type(value) == "string" then
-      local list = {}
-      for name in value:gmatch("[^,]+") do list[#list + 1] = name end
-      value = list
-   end
+   if type(value) == "string" then value = collections.matches(value, "[^,]+") end
    local allowed = "a list of " .. table.concat(spec, ", ")
    if type(value) ~= "table" then return nil, allowed end
    local set = {}

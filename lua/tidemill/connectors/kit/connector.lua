@@ -110,8 +110,7 @@ end
 ---@return string verdict, string? why
 local function judge(test, role, wanted)
    local missing, surplus = test.compare(role.rows())
-   local is_wanted, foreign = {}, {}
-   for _, row in ipairs(wanted) do is_wanted[row] = true end
+   local is_wanted, foreign = collections.set_of(wanted), {}
    for _, row in ipairs(surplus) do foreign[#foreign + 1] = not is_wanted[row] and row or nil end
    if foreign[1] then
       return "has wrong rows", "not expected: " .. story.rows(foreign)
