@@ -51,6 +51,11 @@ M.ffi = ffi
 --- outside of it (unit tests).
 M.C = os.getenv("TIDEMILL_ABI") and ffi.load(os.getenv("TIDEMILL_ABI")) or ffi.C
 
+--- A buffer of the engine, which the garbage collector frees.
+---@param max number the most bytes that it may hold
+---@return ffi.cdata*
+function M.new_buffer(max) return ffi.gc(M.C.mill_buffer_create(max), M.C.mill_buffer_destroy) end
+
 M.EMPTY = 0
 M.NUMBER = 1
 M.STRING = 2

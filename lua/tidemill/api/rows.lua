@@ -267,7 +267,7 @@ function Rows:reduce(f)
    return result
 end
 
-local buffer = ffi.gc(C.mill_buffer_create(2 ^ 25), C.mill_buffer_destroy)
+local buffer = abi.new_buffer(2 ^ 25)
 local IDENTITY_MAX = 2 ^ 10
 
 --- A key that equal rows have in common. The key of a large row has two hashes instead.

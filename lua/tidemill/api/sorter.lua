@@ -13,8 +13,8 @@ local Sorter = {}
 Sorter.__index = Sorter
 
 local KEY_MAX, ROW_MAX = 64 * 2 ^ 10, 17 * 2 ^ 20
-local key_buffer = ffi.gc(C.mill_buffer_create(KEY_MAX), C.mill_buffer_destroy)
-local row_buffer = ffi.gc(C.mill_buffer_create(ROW_MAX), C.mill_buffer_destroy)
+local key_buffer = abi.new_buffer(KEY_MAX)
+local row_buffer = abi.new_buffer(ROW_MAX)
 
 ---@param folder string for what does not fit into memory
 ---@param descending boolean? whether the largest key comes first

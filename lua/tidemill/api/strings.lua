@@ -27,7 +27,7 @@ local NOWHERE = 0xffffffff
 local span = ffi.new("struct mill_range")
 
 local TEXT_MAX = 112 * 2 ^ 20 -- the same as for JSON texts in records.lua
-local utf8 = ffi.gc(C.mill_buffer_create(TEXT_MAX), C.mill_buffer_destroy)
+local utf8 = abi.new_buffer(TEXT_MAX)
 
 local function refuse(name, what, value)
    error(("mill.%s: %s must be a string, not %s")

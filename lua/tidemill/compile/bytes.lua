@@ -52,7 +52,7 @@ end
 local function kept_key_reader(w, node, name)
    return w:made("kept_key" .. node.id, node, function()
       local key, found = encoded.text(), ffi.new("struct mill_cursor")
-      local scratch = ffi.gc(C.mill_buffer_create(KEY_MAX), C.mill_buffer_destroy)
+      local scratch = abi.new_buffer(KEY_MAX)
       local function read(v)
          local c = views.cell_of(v, name)
          if not c then

@@ -22,7 +22,7 @@ local spelling = require "tidemill.values.spelling"
 local summary = require "tidemill.analysis.summary"
 local views = require "tidemill.values.views"
 
-local ffi, C = abi.ffi, abi.C
+local C, new_buffer = abi.C, abi.new_buffer
 local type, getmetatable = type, getmetatable
 
 local M = {}
@@ -89,8 +89,6 @@ function M.find(after)
    found.compute = compute
    return found
 end
-
-local function new_buffer(max) return ffi.gc(C.mill_buffer_create(max), C.mill_buffer_destroy) end
 
 local function borrow(bytes, b)
    bytes.ptr, bytes.len = C.mill_buffer_data(b), C.mill_buffer_size(b)

@@ -351,7 +351,7 @@ local PACK = [[
 ---   pack    function(i, generation, values...): its msgpack, or else its table
 function M.link_bytes(linker, object)
    local members, cells = make_members(object, linker.value, values.pack)
-   local buffer = ffi.gc(C.mill_buffer_create(PACKED_MAX), C.mill_buffer_destroy)
+   local buffer = abi.new_buffer(PACKED_MAX)
    local count = object.found.count
    local names, tests = list_cells(count)
    local text = PACK:format(names, list_values(count, ""), tests, list_values(count, ""))

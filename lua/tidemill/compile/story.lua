@@ -25,7 +25,7 @@ local function text_of(b) return ffi.string(C.mill_buffer_data(b), C.mill_buffer
 --- The functions that loops call. They know a key by its index in the story, from 0.
 local function make(linker)
    local told, input, trial = linker.host.story, linker.input, linker.trial
-   local b = ffi.gc(C.mill_buffer_create(BYTES_MAX), C.mill_buffer_destroy)
+   local b = abi.new_buffer(BYTES_MAX)
    local by_bytes, by_string, sizes, has_others = {}, {}, {}, false
    for i, key in ipairs(told) do
       by_bytes[key], sizes[#key] = i - 1, true

@@ -29,7 +29,7 @@ local decimal_type = ffi.typeof [[
 
 local left, right = ffi.new("struct mill_decimal"), ffi.new("struct mill_decimal")
 local ONE = ffi.new("struct mill_decimal", 1)
-local buffer = ffi.gc(C.mill_buffer_create(64), C.mill_buffer_destroy)
+local buffer = abi.new_buffer(64)
 
 ---@param v any
 ---@return boolean

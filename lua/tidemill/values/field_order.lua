@@ -66,7 +66,7 @@ function M.write_field(b, value, record, name)
 end
 
 ---@return ffi.cdata* buffer for the JSON of one record
-function M.new_buffer() return ffi.gc(C.mill_buffer_create(RECORD_MAX), C.mill_buffer_destroy) end
+function M.new_buffer() return abi.new_buffer(RECORD_MAX) end
 
 --- Append the name of an object's next member to a buffer, which is empty before the first one.
 ---@param b ffi.cdata*

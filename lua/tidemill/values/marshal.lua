@@ -25,7 +25,7 @@ local NAMES_MAX = 1024 -- of a shape, for the marks of parts
 
 local BOX = { false, false }
 
-local function new_buffer() return ffi.gc(C.mill_buffer_create(2 ^ 40), C.mill_buffer_destroy) end
+local function new_buffer() return abi.new_buffer(2 ^ 40) end
 
 local context = new_table(SLOT_COUNT, 0)
 context[1], context[2], context[3], context[4] = marks.null, marks.OBJECT, spelling.MARK, BOX

@@ -13,7 +13,7 @@ local is_decimal, is_long, is_integer = decimals.is_one, longs.is_one, integers.
 
 local M = {}
 
-local buffer = ffi.gc(C.mill_buffer_create(128), C.mill_buffer_destroy)
+local buffer = abi.new_buffer(128)
 local cell = ffi.new("struct mill_cell")
 
 --- Whether a value is a number, but not a Lua number.

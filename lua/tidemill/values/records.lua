@@ -139,7 +139,7 @@ function M.fields(e)
    return names
 end
 
-local buffer = ffi.gc(C.mill_buffer_create(TEXT_MAX), C.mill_buffer_destroy)
+local buffer = abi.new_buffer(TEXT_MAX)
 local size_out = ffi.new("size_t[1]")
 
 local function take_text()

@@ -71,7 +71,7 @@ local LAST_MAX = 4096
 local last = ffi.new("struct { const char *ptr; uint32_t len; }")
 local last_text = ""
 
-local scratch = ffi.gc(C.mill_buffer_create(SCRATCH_MAX), C.mill_buffer_destroy)
+local scratch = abi.new_buffer(SCRATCH_MAX)
 local documents = ffi.gc(C.mill_documents_create(), C.mill_documents_destroy)
 local found, text_slice = cursor_type(), ffi.new("struct mill_slice")
 

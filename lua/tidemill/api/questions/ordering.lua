@@ -19,7 +19,7 @@ local NULL_KEY = "\255" -- follows each other key, also an inverted one
 --- The options of a `transform` that only Ctrl-C may stop.
 M.PATIENT = { timeout = "1d" }
 
-local buffer = ffi.gc(C.mill_buffer_create(KEY_MAX), C.mill_buffer_destroy)
+local buffer = abi.new_buffer(KEY_MAX)
 local inverted = ffi.new("uint64_t[?]", KEY_MAX / 8 + 4)
 
 --- Bytes that sort as a value does, and that are no prefix of those of another value.

@@ -189,7 +189,7 @@ end
 local function make_buffers(aggregates, max)
    local buffers = {}
    for i = 0, #aggregates - 1 do
-      buffers[i] = ffi.gc(C.mill_buffer_create(max), C.mill_buffer_destroy)
+      buffers[i] = abi.new_buffer(max)
    end
    return buffers
 end

@@ -2,7 +2,7 @@
 --- of an entry (engine/pipeline/format/side.h), or 0; or nil and what is wrong with the key.
 local abi = require "tidemill.abi"
 local numbers = require "tidemill.values.numbers"
-local ffi, C = abi.ffi, abi.C
+local C = abi.C
 
 local type, is_exact, to_cell = type, numbers.is_exact, numbers.to_cell
 
@@ -11,7 +11,7 @@ local M = {}
 local BY_PARTS, BY_RANGE = 1, 2 -- enum mill_side_search
 local KEY_BYTES_MAX = 2 * 2 ^ 20 -- no table has a longer key
 
-local encoded = ffi.gc(C.mill_buffer_create(KEY_BYTES_MAX), C.mill_buffer_destroy)
+local encoded = abi.new_buffer(KEY_BYTES_MAX)
 
 -- A key's kinds are a sum. Its lowest 8 bits are those of its parts that are strings.
 local ABSENT, WRONG = 2 ^ 8, 2 ^ 12

@@ -11,7 +11,7 @@ local TEXT_MAX = 112 * 2 ^ 20 -- the same as for JSON texts in records.lua
 local KEPT_MAX = 1000
 
 --- For the result of a call. It is read right after the call that fills it.
-local buffer = ffi.gc(C.mill_buffer_create(TEXT_MAX), C.mill_buffer_destroy)
+local buffer = abi.new_buffer(TEXT_MAX)
 M.buffer = buffer
 
 --- The text in the buffer. @param name string of the function, for the message

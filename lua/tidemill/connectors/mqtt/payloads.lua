@@ -58,7 +58,7 @@ end
 ---@param reading integer
 ---@return string[]
 function M.split(payload, reading)
-   local buffer = ffi.gc(C.mill_buffer_create(SPLIT_BYTES_MAX), C.mill_buffer_destroy)
+   local buffer = abi.new_buffer(SPLIT_BYTES_MAX)
    local fault = C.mill_mqtt_split(payload, #payload, reading, buffer)
    if fault ~= nil then options.fail("t:input: %s", ffi.string(fault)) end
    return records.msgpack.decode(ffi.string(C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)))

@@ -24,7 +24,7 @@ local M = {}
 local DEFAULTS, CHECKS_INDEXES = 1, 2 -- enum protobuf_flags
 local JSON_BYTES_MAX = 7 * 2 ^ 24
 
-local json = ffi.gc(C.mill_buffer_create(JSON_BYTES_MAX), C.mill_buffer_destroy)
+local json = abi.new_buffer(JSON_BYTES_MAX)
 
 --- What scripts must not change, by type.
 ---@type table<table, {native: ffi.cdata*, definition: string, schema_id: integer}>

@@ -29,7 +29,7 @@ end
 ---@return string
 local function encode(list)
    check_list(list)
-   local buffer, texts = ffi.gc(C.mill_buffer_create(KEY_MAX), C.mill_buffer_destroy), {}
+   local buffer, texts = abi.new_buffer(KEY_MAX), {}
    for i = 1, #list do
       local ok, why = pcall(values.key, buffer, list[i])
       if not ok then options.fail("alert: element %d of keys: %s", i, why) end

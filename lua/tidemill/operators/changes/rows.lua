@@ -3,7 +3,7 @@
 local abi = require "tidemill.abi"
 local values = require "tidemill.values.values"
 
-local ffi, C = abi.ffi, abi.C
+local C = abi.C
 local error = error
 
 local M = {}
@@ -19,7 +19,7 @@ local ROW_BYTES_MAX, KEY_BYTES_MAX = 16 * 2 ^ 20, 64 * 2 ^ 10
 ---@param max number? bytes; those of a row by default
 ---@return ffi.cdata* buffer
 function M.new_buffer(max)
-   return ffi.gc(C.mill_buffer_create(max or ROW_BYTES_MAX), C.mill_buffer_destroy)
+   return abi.new_buffer(max or ROW_BYTES_MAX)
 end
 
 --- Makes the function that gives a finished row to the stage.

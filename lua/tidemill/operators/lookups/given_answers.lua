@@ -18,14 +18,10 @@ local function twin_of(key)
    return type(key) == "number" and key % 1 == 0 and ("%d"):format(key) or nil
 end
 
-local function new_buffer()
-   return ffi.gc(C.mill_buffer_create(BYTES_MAX), C.mill_buffer_destroy)
-end
-
 --- Encode a table of answers by key as text. Several such texts may be concatenated.
 ---@param after_ms number the answers hold for the batches after this time
 function M.encode(what, answers, after_ms)
-   local b, key_buffer = new_buffer(), new_buffer()
+   local b, key_buffer = abi.new_buffer(BYTES_MAX), abi.new_buffer(BYTES_MAX)
    local function add(key, answer)
       values.key(key_buffer, key)
       C.mill_pack_string(b, C.mill_buffer_data(key_buffer), C.mill_buffer_size(key_buffer))

@@ -91,10 +91,6 @@ function M.describe(node, plan)
    return { has_state = true, global = not plan.cluster, settings = settings }
 end
 
-local function new_buffer()
-   return ffi.gc(C.mill_buffer_create(KEY_BYTES_MAX), C.mill_buffer_destroy)
-end
-
 ---@param wanted any
 ---@return boolean
 local function is_key(wanted)
@@ -107,7 +103,7 @@ local function make_put(linker, node)
    local s, key_buffer, value = linker:shuffle_of(node), linker.key, linker.value
    local write_key, pack = values.key, values.pack
    local is_spread, is_keyed = linker.plan.cluster ~= nil, node.keyed
-   local own, one = new_buffer(), new_buffer()
+   local own, one = abi.new_buffer(KEY_BYTES_MAX), abi.new_buffer(KEY_BYTES_MAX)
    write_key(one, true)
    local made, text, text_field = {}, encoded.text(), views.text_field
 

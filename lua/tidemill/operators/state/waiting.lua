@@ -53,7 +53,7 @@ function M.make(linker, node)
    local write = ending and not linker.plan.story and writer_of(linker, ending)
    if not write then return { begin = function() end, keep = copy } end
    local tee = ffi.cast("struct mill_tee *", linker.host.tees[index])
-   local b = ffi.gc(C.mill_buffer_create(BYTES_MAX), C.mill_buffer_destroy)
+   local b = abi.new_buffer(BYTES_MAX)
    local made = {}
 
    function made.begin()

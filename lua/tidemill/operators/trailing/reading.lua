@@ -10,7 +10,7 @@ local results = require "tidemill.api.results"
 local summary = require "tidemill.api.stages.summary"
 local values = require "tidemill.values.values"
 
-local ffi, C = abi.ffi, abi.C
+local C = abi.C
 local type, error = type, error
 local pack, write_key, to_number = values.pack, values.key, results.to_number
 
@@ -115,7 +115,7 @@ function M.make(linker, node)
    end
    local text = TEXT:format(table.concat(names, " "), table.concat(calls, " "), #node.parts,
       table.concat(writes, " "))
-   local list = ffi.gc(C.mill_buffer_create(LIST_MAX), C.mill_buffer_destroy)
+   local list = abi.new_buffer(LIST_MAX)
    return {
       read = assert(loadstring(text, "=summarize"))(C, list, linker.key, linker.arena, fns,
          writers, arithmetic.unread, results.say_unread, conditions.check),

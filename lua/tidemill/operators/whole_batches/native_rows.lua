@@ -74,7 +74,7 @@ end
 
 --- Makes the functions that keep a record, or a pair.
 function M.make_gatherer(linker, node)
-   local key = ffi.gc(C.mill_buffer_create(16), C.mill_buffer_destroy)
+   local key = abi.new_buffer(16)
    values.key(key, true) -- all records have one key, so they stay in order of position
    local shuffle, value, own_key = linker:shuffle_of(node), linker.value, linker.key
    local put = linker:value_shuffler(node)
