@@ -1,7 +1,6 @@
 #include "command/job_list.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #include "base/text.h"
 #include "job/start/lock_file.h"
 #include "job/start/owner.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/output/published_epoch.h"
 #include "pipeline/script/values.h"
 #include "runtime/control/client.h"
@@ -144,9 +144,7 @@ int job_list_from_lua(lua_State *L)
             add(&list, file.name, file.path);
         }
     }
-    if (list.count > 0) {
-        qsort(list.jobs, list.count, sizeof *list.jobs, compare_names);
-    }
+    sort_array(list.jobs, list.count, sizeof *list.jobs, compare_names);
     add_others(L, &list);
     for (uint32_t i = 0; i < list.count; i++) {
         (void)owner_act(list.jobs[i].data, NULL);

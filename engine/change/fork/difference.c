@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/memory.h"
+#include "pipeline/data/sort.h"
 
 /* Keys of the scratch store:
  *
@@ -594,9 +595,7 @@ static int each_change(struct difference *d, uint32_t output, bool as_it_was, di
                        void *context, struct error *e)
 {
     int rc = flush(d, e);
-    if (d->change_count > 1) {
-        qsort(d->changes, d->change_count, sizeof *d->changes, compare_changes);
-    }
+    sort_array(d->changes, d->change_count, sizeof *d->changes, compare_changes);
     for (uint32_t i = 0; i < d->change_count && rc == 0; i++) {
         const struct change *c = &d->changes[i];
         struct item item = {0};

@@ -1,7 +1,7 @@
 /* Tells the watermarks what an epoch has read from each partition, and advances them. */
-#include <stdlib.h>
 
 #include "job/epoch/times.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/source/source_past.h"
 #include "pipeline/source/source_report.h"
 
@@ -108,9 +108,7 @@ static void take_all_seen(struct times *t, const struct pool *pool)
             chunks[count++] = (struct chunk_times){&of->seen[i], of};
         }
     }
-    if (count > 1) {
-        qsort(chunks, count, sizeof *chunks, compare_chunks);
-    }
+    sort_array(chunks, count, sizeof *chunks, compare_chunks);
     for (uint32_t i = 0; i < count; i++) {
         take_seen(t, &chunks[i]);
     }

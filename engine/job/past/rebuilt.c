@@ -12,6 +12,7 @@
 #include "job/past/journal.h"
 #include "job/past/script.h"
 #include "job/start/store_swap.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/format/letters/letter.h"
 #include "pipeline/output/files/target.h"
 
@@ -79,9 +80,7 @@ static void hash_lines(struct letters *l)
         l->hashes = memory_room(l->hashes, l->count, &l->capacity, sizeof *l->hashes);
         l->hashes[l->count++] = hash_bytes(line.data, line.size);
     }
-    if (l->count > 0) {
-        qsort(l->hashes, l->count, sizeof *l->hashes, compare_hashes);
-    }
+    sort_array(l->hashes, l->count, sizeof *l->hashes, compare_hashes);
 }
 
 static int read_if_any(const char *path, struct buffer *into, struct error *e)

@@ -1,6 +1,5 @@
 #include "operators/alerts/alert_question.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/unicode.h"
@@ -10,6 +9,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/pack.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 
@@ -56,9 +56,7 @@ static int by_since(const void *left, const void *right)
 
 static void keep_first(struct list *l, uint32_t count)
 {
-    if (l->count > 0) {
-        qsort(l->items, l->count, sizeof *l->items, by_since);
-    }
+    sort_array(l->items, l->count, sizeof *l->items, by_since);
     for (; l->count > count; l->count--) {
         memory_free(l->items[l->count - 1].key);
         memory_free(l->items[l->count - 1].value);

@@ -1,11 +1,10 @@
 #include "operators/windows/ranked_parts.h"
 
-#include <stdlib.h>
-
 #include "base/memory.h"
 #include "pipeline/data/aggregate/ranked.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/stage/shard.h"
 
 struct item {
@@ -57,9 +56,7 @@ static int collect(const struct stage_chunk *c, const struct mill_group *g, stru
             }
         }
     }
-    if (items->count > 1) {
-        qsort(items->list, items->count, sizeof *items->list, compare);
-    }
+    sort_array(items->list, items->count, sizeof *items->list, compare);
     items->count = items->count < best_count(c) ? items->count : best_count(c);
     return 0;
 }

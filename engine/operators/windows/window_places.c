@@ -8,6 +8,7 @@
 #include "pipeline/data/aggregate/summary.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/state/value_version.h"
 
 #define BYTES_MAX   (SIZE_MAX / 2)
@@ -183,9 +184,7 @@ int window_places_detach(const struct state_subject *s, const struct key_state *
         buffer_clear(&value);
         write_item(&r, &k->items[i], has_sessions, &value);
     }
-    if (r.count > 0) {
-        qsort(r.all, r.count, sizeof *r.all, compare);
-    }
+    sort_array(r.all, r.count, sizeof *r.all, compare);
     r.is_noting = false;
     for (uint32_t i = 0; i < k->count; i++) {
         struct key_item p = k->items[i];

@@ -1,10 +1,10 @@
 #include "pipeline/data/interval_map.h"
 
 #include <stdbool.h>
-#include <stdlib.h>
 
 #include "base/check.h"
 #include "base/memory.h"
+#include "pipeline/data/sort.h"
 
 #define LEAF_STEPS_MAX 4
 
@@ -43,9 +43,7 @@ static int compare_intervals(const void *left, const void *right)
 
 void intervals_sort(struct interval *list, uint32_t count)
 {
-    if (count > 0) {
-        qsort(list, count, sizeof *list, compare_intervals);
-    }
+    sort_array(list, count, sizeof *list, compare_intervals);
 }
 
 /* --- steps --- */

@@ -1,6 +1,5 @@
 #include "pipeline/flow/top.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/buffer.h"
@@ -8,6 +7,7 @@
 #include "base/memory.h"
 #include "base/sift.h"
 #include "pipeline/data/key.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/flow/shuffle.h"
 
 uint32_t top_count_of(const struct settings *stage)
@@ -141,7 +141,5 @@ void top_merge(struct mill_top *const *tops, uint32_t top_count)
         }
         tops[i]->count = 0;
     }
-    if (all->count > 0) {
-        qsort(all->entries, all->count, sizeof *all->entries, compare_entries);
-    }
+    sort_array(all->entries, all->count, sizeof *all->entries, compare_entries);
 }

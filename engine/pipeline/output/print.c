@@ -2,12 +2,12 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/memory.h"
 #include "pipeline/data/key.h"
+#include "pipeline/data/sort.h"
 
 #define RULE "-------------------------------------------"
 
@@ -48,9 +48,7 @@ static void free_row(struct kept_row *row)
 
 static void sort_and_cut(struct first_rows *f)
 {
-    if (f->size > 0) {
-        qsort(f->rows, f->size, sizeof *f->rows, compare_rows);
-    }
+    sort_array(f->rows, f->size, sizeof *f->rows, compare_rows);
     while (f->size > f->count) {
         free_row(&f->rows[--f->size]);
     }

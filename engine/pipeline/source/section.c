@@ -1,9 +1,8 @@
 #include "pipeline/source/section.h"
 
-#include <stdlib.h>
-
 #include "base/hash.h"
 #include "base/search.h"
+#include "pipeline/data/sort.h"
 
 enum { STARTS_A_RECORD = 1, TAKES_UNFINISHED = 2, IS_STREAM = 4, IS_SUMMED = 8, IS_EARLIER = 16 };
 
@@ -174,9 +173,7 @@ static void encode_block(const struct recorded_block *r, struct buffer *into)
 
 int section_encode(struct section *s, struct buffer *into)
 {
-    if (s->block_count > 1) {
-        qsort(s->blocks, s->block_count, sizeof *s->blocks, compare_orders);
-    }
+    sort_array(s->blocks, s->block_count, sizeof *s->blocks, compare_orders);
     (void)!bytes_add_u8(into, (uint8_t)s->letter);
     (void)!bytes_add_u64(into, s->reading);
     (void)!bytes_add_u32(into, s->run_count);

@@ -1,8 +1,7 @@
 #include "pipeline/stage/key_state.h"
 
-#include <stdlib.h>
-
 #include "base/hash.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/flow/change.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/types/item_key.h"
@@ -59,9 +58,7 @@ void key_items_add(struct key_items *list, const struct key_item *item)
 
 static void sort(struct key_items *list)
 {
-    if (list->count > 1) {
-        qsort(list->items, list->count, sizeof *list->items, compare_items);
-    }
+    sort_array(list->items, list->count, sizeof *list->items, compare_items);
 }
 
 struct key_state key_items_sort(struct key_items *list, const struct key_state *of)

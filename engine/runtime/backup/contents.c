@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/data/sort.h"
 
 #define FIRST_LINE "tidemill backup 1\n"
 #define SUM_DIGITS 32
@@ -38,9 +39,7 @@ static int compare(const void *a, const void *b)
 
 void contents_sort(struct contents *c)
 {
-    if (c->count > 0) {
-        qsort(c->entries, c->count, sizeof *c->entries, compare);
-    }
+    sort_array(c->entries, c->count, sizeof *c->entries, compare);
 }
 
 static int compare_with_path(const void *path, const void *entry)

@@ -1,12 +1,12 @@
 #include "runtime/run/rejects_print.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "job/epoch/rejects_text.h"
+#include "pipeline/data/sort.h"
 
 /* Reasons printed at a time; the reasons with fewer records are summed up in one more line. */
 #define LINES_MAX 10
@@ -51,9 +51,7 @@ static void print(const struct job *job, const struct reason *reason, uint64_t t
 static void print_all(struct rejects *l, const struct reason **list, uint32_t count,
                       uint64_t bytes_max)
 {
-    if (count > 1) {
-        qsort(list, count, sizeof(const struct reason *), compare);
-    }
+    sort_array(list, count, sizeof(const struct reason *), compare);
     uint64_t rest = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct reason *whole = reasons_find(&l->run, list[i]);

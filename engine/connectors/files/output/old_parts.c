@@ -1,13 +1,13 @@
 #include "connectors/files/output/old_parts.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/data/sort.h"
 
 struct part_file {
     char *name;
@@ -38,9 +38,7 @@ static void list_files(const struct old_parts *o, struct listing *l)
             l->bytes += entry.size;
         }
     }
-    if (l->count > 1) {
-        qsort(l->files, l->count, sizeof *l->files, compare);
-    }
+    sort_array(l->files, l->count, sizeof *l->files, compare);
 }
 
 static void free_files(struct listing *l)

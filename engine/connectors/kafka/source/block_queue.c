@@ -1,8 +1,7 @@
 #include "connectors/kafka/source/block_queue.h"
 
-#include <stdlib.h>
-
 #include "base/memory.h"
+#include "pipeline/data/sort.h"
 
 static void drop(struct message_batch **list)
 {
@@ -181,9 +180,7 @@ void block_queue_abandon(struct block_queue *f)
     positions_rewind(f->positions);
     drop(&f->rest);
     drop(&f->out);
-    if (f->block_count > 0) {
-        qsort(f->blocks, f->block_count, sizeof *f->blocks, compare_ranges);
-    }
+    sort_array(f->blocks, f->block_count, sizeof *f->blocks, compare_ranges);
     fetcher_assign(f->fetcher, f->blocks, f->block_count);
     f->must_assign = f->is_rerun = true;
     f->rerun_count = 0;

@@ -6,11 +6,11 @@
  * last deleted, as one record with sorted names. If there was such a delete, the row is wrapped as
  * ANEW: nothing from before it counts.
  */
-#include <stdlib.h>
 #include <strings.h>
 
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/output/row_view.h"
 #include "pipeline/output/sql/row_batch.h"
 
@@ -199,9 +199,7 @@ static int compare_fields(const void *left, const void *right)
 static void fields_settle(struct fields *f)
 {
     uint32_t count = 0;
-    if (f->count > 0) {
-        qsort(f->items, f->count, sizeof *f->items, compare_fields);
-    }
+    sort_array(f->items, f->count, sizeof *f->items, compare_fields);
     for (uint32_t i = 0; i < f->count; i++) {
         if (i + 1 == f->count || compare_names(&f->items[i], &f->items[i + 1]) != 0) {
             f->items[count++] = f->items[i];

@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
 #include "base/check.h"
 #include "base/text.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/source/files/file_pattern.h"
 
 #define NS_PER_S 1000000000
@@ -238,9 +238,7 @@ static int read_names(struct file_list *l, DIR *dir, const char *sub, const char
 
 void file_list_sort(struct file_list *l)
 {
-    if (l->count > 1) {
-        qsort(l->files, l->count, sizeof *l->files, l->by_name ? compare_names : compare_files);
-    }
+    sort_array(l->files, l->count, sizeof *l->files, l->by_name ? compare_names : compare_files);
 }
 
 void file_list_clear(struct file_list *l)

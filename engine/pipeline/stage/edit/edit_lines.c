@@ -1,7 +1,5 @@
 #include "pipeline/stage/edit/edit_lines.h"
 
-#include <stdlib.h>
-
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/text.h"
@@ -10,6 +8,7 @@
 #include "pipeline/data/key.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/flow/watermark.h"
 #include "pipeline/state/meta.h"
 
@@ -388,9 +387,7 @@ int edit_lines_read(struct edit_lines *l, struct error *e)
             rc = edit_lines_note(l, number, read_line(l, text, number, e), e);
         }
     }
-    if (l->key_count > 1) {
-        qsort(l->keys, l->key_count, sizeof *l->keys, by_key);
-    }
+    sort_array(l->keys, l->key_count, sizeof *l->keys, by_key);
     return rc;
 }
 

@@ -14,6 +14,7 @@
 #include "base/spill.h"
 #include "base/text.h"
 #include "connectors/files/source/folder_tree.h"
+#include "pipeline/data/sort.h"
 #include "pipeline/source/files/file_name.h"
 #include "pipeline/source/files/text_stream.h"
 #include "pipeline/source/joined_reader.h"
@@ -348,9 +349,7 @@ static void list_tree(struct file_finder *f)
     while (folder_tree_read_next(tree, &f->tree, &read, NULL) == 1) {
     }
     folder_tree_close(tree);
-    if (f->tree.count > 1) {
-        qsort(f->tree.files, f->tree.count, sizeof *f->tree.files, compare_inodes);
-    }
+    sort_array(f->tree.files, f->tree.count, sizeof *f->tree.files, compare_inodes);
     f->tree_until_us = begun_us + (clock_elapsed_us() - begun_us) * TREE_PARTS;
 }
 
