@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "job/start/working_folder.h"
+#include "pipeline/source/files/file_pattern.h"
 #include "pipeline/state/meta.h"
 
 /* Remove ".", "name/.." and repeated slashes from an absolute path. */
@@ -76,15 +77,10 @@ void script_link_commit_into(const struct source_text *s, bool is_adopted,
     }
 }
 
-static const char *name_of(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash == NULL ? path : slash + 1;
-}
-
 bool script_link_leads_to(const struct source_text *s, const char *stored)
 {
     OWNED char *path = linked_path(s);
     return strcmp(s->canonical, stored) == 0 ||
-           (path != NULL && strcmp(name_of(s->canonical), name_of(stored)) == 0);
+           (path != NULL &&
+            strcmp(file_pattern_base(s->canonical), file_pattern_base(stored)) == 0);
 }

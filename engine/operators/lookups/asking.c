@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "base/wait_clock.h"
 #include "pipeline/stage/recorded_answers.h"
@@ -193,9 +194,7 @@ static void note_failure(struct attempt *t, const struct answer *answer)
     }
     t->is_of_server = t->is_of_server || answer->is_of_server;
     t->needs_repair = t->needs_repair || (answer->is_of_server && !answer->may_pass);
-    if (answer->retry_after_ms > t->retry_after_ms) {
-        t->retry_after_ms = answer->retry_after_ms;
-    }
+    t->retry_after_ms = max_i64(t->retry_after_ms, answer->retry_after_ms);
 }
 
 static bool is_final(const struct asking *a, const struct attempt *t, const struct answer *answer,

@@ -1,9 +1,9 @@
 #include "pipeline/output/stale_files.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/memory.h"
+#include "base/search.h"
 
 struct sweep {
     const struct texts *kept;
@@ -25,16 +25,11 @@ void stale_files_keep(struct texts *kept, const struct manifest *m)
     }
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static bool is_waiting(const struct sweep *s, const char *file, bool is_in_outbox)
 {
     OWNED char *name = name_in_list(slice_of(file), is_in_outbox);
-    return s->kept->count > 0 &&
-           bsearch(&name, s->kept->items, s->kept->count, sizeof(char *), compare_names) != NULL;
+    uint32_t at = SEARCH_COUNT(i, s->kept->count, strcmp(s->kept->items[i], name) < 0);
+    return at < s->kept->count && strcmp(s->kept->items[at], name) == 0;
 }
 
 /* All outputs are asked, because two of them may have their temporary files in one folder. */
