@@ -74,14 +74,6 @@ static struct download *download_at(struct downloader *d, uint64_t number)
     return &d->ring[number % LIMIT_S3_AHEAD_OBJECTS];
 }
 
-/* The lock is held. */
-static void wake_coordinator(const struct downloader *d)
-{
-    if (d->wakeup.ring != NULL) {
-        d->wakeup.ring(d->wakeup.context);
-    }
-}
-
 /* The lock is held, except during unlink. */
 static void remove_one(struct downloader *d)
 {
@@ -130,7 +122,7 @@ static bool wait_after(struct download_lane *l, const struct error *e)
     }
     if (gives_up(l, e->code)) {
         error_set(&d->failure, MILL_EFAILED, "%s: %s", d->label, e->message);
-        wake_coordinator(d);
+        source_wakeup_ring(d->wakeup);
         return false;
     }
     int64_t now_us = clock_elapsed_us();
@@ -194,7 +186,7 @@ static bool list(struct download_lane *l)
     d->listed_us = clock_elapsed_us();
     d->listing = LISTING_DONE;
     d->is_new = false;
-    wake_coordinator(d);
+    source_wakeup_ring(d->wakeup);
     return true;
 }
 
@@ -246,7 +238,7 @@ static bool fetch(struct download_lane *l, struct download *wanted)
     wanted->why = rc == 0 ? NULL : memory_text(e.message);
     wanted->is_done = true;
     if (wanted == download_at(d, d->taken)) {
-        wake_coordinator(d);
+        source_wakeup_ring(d->wakeup);
     }
     return true;
 }

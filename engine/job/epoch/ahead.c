@@ -127,10 +127,7 @@ void ahead_discard(struct ahead *a)
         a->state = AHEAD_DISCARDED;
         a->block_count = 0;
         pool_cancel(a->commit->pool);
-        struct source_wakeup wakeup = a->input->wakeup;
-        if (wakeup.ring != NULL) {
-            wakeup.ring(wakeup.context);
-        }
+        source_wakeup_ring(a->input->wakeup);
     }
 }
 

@@ -117,6 +117,13 @@ struct source_wakeup {
     void *context;
 };
 
+static inline void source_wakeup_ring(struct source_wakeup wakeup)
+{
+    if (wakeup.ring != NULL) {
+        wakeup.ring(wakeup.context);
+    }
+}
+
 /** What the machine's clock has done (epoch/job_clock.h). The numbers are 0 unless it has jumped.
  */
 struct source_clock {

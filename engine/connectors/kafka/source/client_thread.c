@@ -74,9 +74,7 @@ void client_thread_fail(struct client_thread *t, const struct error *e)
 
 void client_thread_ring(const struct client_thread *t)
 {
-    if (t->wakeup.ring != NULL) {
-        t->wakeup.ring(t->wakeup.context);
-    }
+    source_wakeup_ring(t->wakeup);
 }
 
 void client_thread_wait(struct client_thread *t, int64_t until_us)
