@@ -21,6 +21,13 @@ int file_open(const char *path)
     return fd;
 }
 
+void file_close(int fd)
+{
+    if (fd >= 0) {
+        close(fd);
+    }
+}
+
 bool file_is_symlink(const char *path)
 {
     struct stat s;
@@ -48,9 +55,7 @@ size_t file_read_text(const char *path, char *text, size_t size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     ssize_t count = fd < 0 ? 0 : read(fd, text, size - 1);
-    if (fd >= 0) {
-        (void)close(fd);
-    }
+    file_close(fd);
     size = count > 0 ? (size_t)count : 0;
     text[size] = '\0';
     return size;

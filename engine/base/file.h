@@ -10,6 +10,8 @@
 
 /** Open for reading; never waits. @return its descriptor, or -1 and errno */
 int file_open(const char *path);
+/** Close a descriptor, unless it is negative. */
+void file_close(int fd);
 
 bool file_is_symlink(const char *path);
 

@@ -55,9 +55,7 @@ static char *read_file(const char *path, struct error *e)
     size_t size = 0;
     int fd = file_open(path);
     int failure = fd < 0 || file_read(fd, bytes, LIMIT_SECRET_BYTES + 1, 0, &size) != 0 ? errno : 0;
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     if (failure != 0) {
         error_set(e, MILL_EINVAL, "cannot read %s: %s", path, strerror(failure));
         return NULL;

@@ -38,9 +38,7 @@ int spill_open(struct spill *s, const char *folder, struct error *e)
 
 void spill_close(struct spill *s)
 {
-    if (s->fd >= 0) {
-        close(s->fd);
-    }
+    file_close(s->fd);
     spill_init(s);
 }
 

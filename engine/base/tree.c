@@ -122,8 +122,6 @@ int tree_sync_file_system(const char *folder, struct error *e)
 {
     int fd = open(folder, O_RDONLY | O_CLOEXEC);
     int rc = fd >= 0 && syncfs(fd) == 0 ? 0 : error_set_system(e, errno, "cannot sync %s", folder);
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     return rc;
 }

@@ -213,9 +213,7 @@ static int close_target(struct target *t, int rc, struct error *e)
     if (t->temporary != NULL && rc != 0) {
         (void)disk_remove(&disk_real, t->temporary, NULL);
     }
-    if (t->fd >= 0) {
-        close(t->fd);
-    }
+    file_close(t->fd);
     memory_free(t->temporary);
     return rc;
 }

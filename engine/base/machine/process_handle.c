@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 
 /* glibc has the functions since 2.36. The numbers are the same on amd64 and arm64. */
 #ifndef SYS_pidfd_send_signal
@@ -59,9 +60,7 @@ static bool has_ended_by_folder(int folder)
     int fd = openat(folder, "status", O_RDONLY | O_CLOEXEC);
     ssize_t size = fd < 0 ? -1 : read(fd, status, sizeof status - 1);
     bool is_reaped = size < 0 && (errno == ESRCH || errno == ENOENT);
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     status[size < 0 ? 0 : size] = '\0';
     return is_reaped ||
            (strstr(status, "\nState:\tZ") != NULL && strstr(status, "\nThreads:\t1\n") != NULL);
@@ -106,11 +105,7 @@ int process_handle_signal(const struct process_handle *h, int number)
 
 void process_handle_close(struct process_handle *h)
 {
-    if (h->fd >= 0) {
-        close(h->fd);
-    }
-    if (h->folder >= 0) {
-        close(h->folder);
-    }
+    file_close(h->fd);
+    file_close(h->folder);
     h->fd = h->folder = -1;
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "base/tree.h"
 #include "change/fork/wire.h"
@@ -208,12 +209,8 @@ void fork_close(struct fork *f)
         (void)uv_process_kill(f->child.process, SIGKILL);
     }
     own_command_wait(&f->child);
-    if (f->orders >= 0) {
-        close(f->orders);
-    }
-    if (f->frames.fd >= 0) {
-        close(f->frames.fd);
-    }
+    file_close(f->orders);
+    file_close(f->frames.fd);
     forget_script(f);
     arena_deinit(&f->arena);
     buffer_deinit(&f->frames.in);

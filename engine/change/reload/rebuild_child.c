@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "change/reload/own_command.h"
 #include "pipeline/receive/process.h"
@@ -37,9 +38,7 @@ static void run(void *context)
         texts_add(&words, text_format("--plan=/proc/self/fd/%d", PROCESS_EXTRA_FD));
         c->code = own_command_run(&c->runner->trials, &words, fd, &c->output, &c->error);
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
 }
 
 /* Pass on the lines before the child's error, and keep that. */

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "connectors/lua/net_calls.h"
 #include "pipeline/client/tcp.h"
 #include "pipeline/client/tls/tls_socket.h"
@@ -25,9 +26,7 @@ static void close_socket(struct net_socket **place)
         return;
     }
     tls_socket_close(&s->wire);
-    if (s->wire.fd >= 0) {
-        close(s->wire.fd);
-    }
+    file_close(s->wire.fd);
     buffer_deinit(&s->received);
     memory_free(s->host);
     memory_free(s);

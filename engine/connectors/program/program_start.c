@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "pipeline/receive/exec_program.h"
 #include "pipeline/receive/process.h"
@@ -71,9 +72,7 @@ static int say_why(int failed, const char *name, const char *path, struct error 
 static void close_all(int pipes[PIPES][2], int end)
 {
     for (int i = 0; i < PIPES; i++) {
-        if (pipes[i][end] >= 0) {
-            close(pipes[i][end]);
-        }
+        file_close(pipes[i][end]);
         pipes[i][end] = -1;
     }
 }

@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/secret.h"
@@ -278,9 +279,7 @@ static int bind_unix(struct receive_listen *l, struct error *e)
                     bind(fd, (const struct sockaddr *)&address, sizeof address) == 0;
     if (!is_bound || lstat(l->path, &s) != 0 || uv_pipe_open(&l->uv.pipe, fd) != 0) {
         rc = fail(l, -errno, e);
-        if (fd >= 0) {
-            close(fd);
-        }
+        file_close(fd);
         return rc;
     }
     l->has_path = true;

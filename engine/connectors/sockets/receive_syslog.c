@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "connectors/sockets/receive_listen.h"
 #include "formats/logs/syslog.h"
@@ -204,9 +205,7 @@ static int open_socket(struct receive_syslog *s, struct error *e)
         return 0;
     }
     int rc = error_set_system(e, errno, "cannot listen for UDP on %s", s->listen.base.name);
-    if (s->fd >= 0) {
-        close(s->fd);
-    }
+    file_close(s->fd);
     return rc;
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "pipeline/format/coding/packed_stream.h"
@@ -203,9 +204,7 @@ static void deinit(struct receiver *base)
 {
     struct receive_stdin *s = of(base);
     for (int i = 0; i < 2; i++) {
-        if (s->wake[i] >= 0) {
-            close(s->wake[i]);
-        }
+        file_close(s->wake[i]);
     }
     receive_thread_deinit(base);
     packed_stream_deinit(&s->packed);

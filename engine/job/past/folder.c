@@ -80,9 +80,7 @@ static int write_file(const char *path, mode_t mode, const void *bytes, size_t s
     if (rc == 0 && (fd < 0 || (size > 0 && file_write(fd, bytes, size, 0) != 0))) {
         rc = error_set_system(e, errno, "cannot write %s", temporary);
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     return rc == 0 ? disk_rename(&disk_real, temporary, path, e) : rc;
 }
 

@@ -91,9 +91,7 @@ static int open_file(struct journal_reader *r, uint64_t first, struct error *e)
         return errno == ENOENT ? report_dropped(r, e)
                                : error_set_system(e, errno, "cannot open %s", path);
     }
-    if (r->fd >= 0) {
-        close(r->fd);
-    }
+    file_close(r->fd);
     r->fd = fd;
     r->file = first;
     r->offset = 0;
@@ -187,9 +185,7 @@ void journal_writer_init(struct journal_writer *w, const char *data_path)
 
 void journal_writer_deinit(struct journal_writer *w)
 {
-    if (w->fd >= 0) {
-        close(w->fd);
-    }
+    file_close(w->fd);
     buffer_deinit(&w->frame);
     past_batch_deinit(&w->before);
     past_numbers_clear(&w->blobs);

@@ -83,8 +83,6 @@ int token_kept(const char *path, char **token, struct error *e)
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     bool is_written = fd >= 0 && file_write(fd, line, strlen(line), 0) == 0;
     int rc = is_written ? 0 : error_set_system(e, errno, "cannot write %s", path);
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     return rc;
 }

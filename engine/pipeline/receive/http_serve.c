@@ -18,6 +18,7 @@
 
 #include "base/buffer.h"
 #include "base/check.h"
+#include "base/file.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/machine/library.h"
@@ -517,9 +518,7 @@ static int open_socket(const char *host, uint32_t port, struct error *e)
         return fd;
     }
     int rc = error_set_system(e, errno, "cannot listen on port %u of %s", port, host);
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     return rc;
 }
 

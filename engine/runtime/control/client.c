@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/limits.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/pack.h"
@@ -36,9 +37,7 @@ int control_client_open_now(struct control_client *c, const char *folder, struct
 
 void control_client_close(struct control_client *c)
 {
-    if (c->fd >= 0) {
-        close(c->fd);
-    }
+    file_close(c->fd);
     buffer_deinit(&c->in);
     c->fd = -1;
 }

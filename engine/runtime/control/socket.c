@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
 
@@ -24,12 +25,8 @@ static int open_folder(const char *folder, struct sockaddr_un *address)
 
 static void close_all(struct control_socket *s)
 {
-    if (s->fd >= 0) {
-        close(s->fd);
-    }
-    if (s->folder >= 0) {
-        close(s->folder);
-    }
+    file_close(s->fd);
+    file_close(s->folder);
     *s = (struct control_socket){-1, -1};
 }
 
@@ -89,9 +86,7 @@ int control_socket_connect(const char *folder, int64_t wait_ms, int *fd, struct 
     *fd = folder_fd < 0 ? -1 : socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     bool is_connected = *fd >= 0 && connect_in_time(*fd, &address, wait_ms);
     int rc = is_connected ? 0 : describe(folder, e);
-    if (folder_fd >= 0) {
-        close(folder_fd);
-    }
+    file_close(folder_fd);
     if (!is_connected && *fd >= 0) {
         close(*fd);
         *fd = -1;

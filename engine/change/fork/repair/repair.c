@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/failpoint.h"
+#include "base/file.h"
 #include "base/memory.h"
 #include "change/fork/repair/rebuild_span.h"
 #include "change/reload/repair/lock.h"
@@ -141,9 +142,7 @@ int repair_judge(const struct repair *r, struct error *e)
 /* The lock is released first, so that a held job goes on at once. */
 void repair_close(struct repair *r)
 {
-    if (r->lock >= 0) {
-        close(r->lock);
-    }
+    file_close(r->lock);
     held_job_close(&r->job);
     corrections_destroy(r->corrections);
     comparison_close(r->comparison);

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
 
@@ -32,8 +33,6 @@ bool repair_lock_is_held(const char *data_path)
     struct flock all = {.l_type = F_WRLCK};
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     bool is_held = fd >= 0 && fcntl(fd, F_GETLK, &all) == 0 && all.l_type != F_UNLCK;
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     return is_held;
 }

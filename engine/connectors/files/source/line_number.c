@@ -98,8 +98,6 @@ uint64_t line_number_find(struct line_numbers *n, const struct reason_location *
         line = find_line(n, &t, record, bytes_max);
         text_stream_destroy(t.stream);
     }
-    if (t.fd >= 0) {
-        close(t.fd);
-    }
+    file_close(t.fd);
     return line;
 }

@@ -85,9 +85,7 @@ static int mark_unfinished(const char *folder, struct error *e)
 
 static void unlock(struct backup *b)
 {
-    if (b->lock >= 0) {
-        close(b->lock);
-    }
+    file_close(b->lock);
     b->lock = -1;
 }
 

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
@@ -128,9 +129,7 @@ void store_scratch_end(struct store_scratch *s)
     if (s->folder != NULL) {
         (void)tree_remove(s->folder, NULL);
     }
-    if (s->lock >= 0) {
-        close(s->lock);
-    }
+    file_close(s->lock);
     memory_free(s->folder);
     memory_free(s->original);
 }

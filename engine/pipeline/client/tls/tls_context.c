@@ -61,9 +61,7 @@ static int read_file(const char *path, char **text, size_t *size, struct error *
         *text = memory_alloc((size_t)s.st_size + 1);
         failure = file_read(fd, *text, (size_t)s.st_size, 0, size) != 0 ? errno : 0;
     }
-    if (fd >= 0) {
-        close(fd);
-    }
+    file_close(fd);
     return failure == 0 ? 0
                         : error_set(e, MILL_EINVAL, "cannot read %s: %s", path, strerror(failure));
 }
