@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "base/buffer.h"
+#include "base/memory.h"
 
 struct slice {
     const char *data; /**< borrowed */
@@ -38,6 +39,12 @@ static inline struct slice slice_after(struct slice s, size_t size)
 {
     struct slice rest = {s.data + size, s.size - size};
     return rest;
+}
+
+static inline struct slice arena_slice(struct arena *a, struct slice s)
+{
+    s.data = arena_copy(a, s.data, s.size);
+    return s;
 }
 
 static inline bool slice_is(struct slice s, const char *text)

@@ -125,9 +125,7 @@ void memory_free_owned(void *pointer)
 char *memory_copy(const void *bytes, size_t size)
 {
     char *p = memory_alloc(size + 1);
-    if (size > 0) {
-        memcpy(p, bytes, size);
-    }
+    memory_put(p, bytes, size);
     p[size] = '\0';
     return p;
 }

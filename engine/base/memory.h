@@ -14,6 +14,14 @@
 #include <stdint.h>
 #include <string.h>
 
+/** memcpy, but a pointer may be NULL if the size is 0, as that of an empty buffer is. */
+static inline void memory_put(void *to, const void *bytes, size_t size)
+{
+    if (size > 0) {
+        memcpy(to, bytes, size);
+    }
+}
+
 /**
  * Make large blocks go back to the system when they are freed. Call it at the start of a program,
  * before any other thread exists.
@@ -98,9 +106,7 @@ static inline void *arena_alloc(struct arena *a, size_t size)
 static inline char *arena_copy(struct arena *a, const void *bytes, size_t size)
 {
     char *p = (char *)arena_alloc(a, size);
-    if (size > 0) {
-        memcpy(p, bytes, size);
-    }
+    memory_put(p, bytes, size);
     return p;
 }
 
@@ -108,9 +114,7 @@ static inline char *arena_copy(struct arena *a, const void *bytes, size_t size)
 static inline char *arena_string(struct arena *a, const void *bytes, size_t size)
 {
     char *p = (char *)arena_alloc(a, size + 1);
-    if (size > 0) {
-        memcpy(p, bytes, size);
-    }
+    memory_put(p, bytes, size);
     p[size] = '\0';
     return p;
 }

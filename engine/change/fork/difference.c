@@ -355,8 +355,7 @@ static void note_change(struct difference *d, const struct waiting *row, struct 
 {
     struct change c = {.hash = row->hash, .place = item->place, .output = row->output};
     if (item->marks != d->marks && d->stored.size > 0) {
-        c.former.data = arena_copy(&d->formers, d->stored.data, d->stored.size);
-        c.former.size = d->stored.size;
+        c.former = arena_slice(&d->formers, buffer_slice(&d->stored));
         item->has_differed = item->has_differed || was_listed;
     }
     item->marks = d->marks;
@@ -455,12 +454,8 @@ int difference_add(struct difference *d, uint32_t output, enum difference_side s
     }
     size_t key_size = name->is_key ? name->bytes.size : 0;
     char *bytes = arena_alloc(&d->arena, row->bytes.size + key_size + 1);
-    if (row->bytes.size > 0) {
-        memcpy(bytes, row->bytes.data, row->bytes.size);
-    }
-    if (key_size > 0) {
-        memcpy(bytes + row->bytes.size, name->bytes.data, key_size);
-    }
+    memory_put(bytes, row->bytes.data, row->bytes.size);
+    memory_put(bytes + row->bytes.size, name->bytes.data, key_size);
     d->waiting = memory_room(d->waiting, d->count, &d->capacity, sizeof *d->waiting);
     d->waiting[d->count++] = (struct waiting){
         .hash = hash_of(name->bytes, name->is_key),

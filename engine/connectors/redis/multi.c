@@ -236,7 +236,7 @@ static int add_row(struct sending *s, struct slice row, struct error *e)
     }
     if (s->is_second) {
         uint32_t item = s->commands.last;
-        from.row.data = arena_copy(&s->origin_rows, row.data, row.size);
+        from.row = arena_slice(&s->origin_rows, row);
         s->origins = memory_room(s->origins, item, &s->origin_capacity, sizeof *s->origins);
         s->origins[item] = from;
     }

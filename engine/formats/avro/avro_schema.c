@@ -264,7 +264,7 @@ int avro_schema_add(struct avro_schema *schema, struct slice json, struct error 
     if (wrong != NULL) {
         return error_set(e, MILL_EINVAL, "it is not JSON: %s, at byte %zu", wrong, at);
     }
-    json.data = arena_copy(&schema->arena, json.data, json.size); /* defaults point into it */
+    json = arena_slice(&schema->arena, json); /* defaults point into it */
     return parse((struct parser){schema, "", e}, json_trim(json), &schema->root);
 }
 

@@ -29,7 +29,7 @@ static struct slice keep(struct csv_repeats *r, struct slice text)
     if (text.size > 0) {
         allow(r, text);
     }
-    return (struct slice){arena_copy(&r->arena, text.data, text.size), text.size};
+    return arena_slice(&r->arena, text);
 }
 
 static void keep_titles(struct csv_repeats *r, struct slice above)

@@ -94,8 +94,7 @@ static struct mill_cell read_data(struct syslog_decoder *d, struct mill_cell dat
     buffer_trim(&d->data, LIMIT_CHUNK_BYTES);
     syslog_data_add_json((struct slice){data.ptr, data.len}, &d->data);
     check(!d->data.failed);
-    return cell_bytes(MILL_RECORD,
-                      (struct slice){arena_copy(arena, d->data.data, d->data.size), d->data.size});
+    return cell_bytes(MILL_RECORD, arena_slice(arena, buffer_slice(&d->data)));
 }
 
 /* Without a tag, the first word of "last message repeated 3 times" is taken for the host. */

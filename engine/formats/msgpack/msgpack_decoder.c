@@ -121,8 +121,7 @@ static struct mill_cell as_json(struct msgpack_decoder *m, struct slice value, e
     if (m->json.failed) {
         return cell_bad("too large to be read");
     }
-    char *copy = arena_copy(arena, m->json.data, m->json.size);
-    return cell_bytes(kind, (struct slice){copy, m->json.size});
+    return cell_bytes(kind, arena_slice(arena, buffer_slice(&m->json)));
 }
 
 /* NaN and infinities have no value. */

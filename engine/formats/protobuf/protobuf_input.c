@@ -60,8 +60,7 @@ static struct mill_cell read_field(struct mill_protobuf *p, const struct pb_fiel
     buffer_clear(&p->text);
     int rc = pb_json_message(&p->json, t, message, f, &p->text);
     check(rc == 0);
-    return json_cell((struct slice){arena_copy(arena, p->text.data, p->text.size), p->text.size},
-                     arena);
+    return json_cell(arena_slice(arena, buffer_slice(&p->text)), arena);
 }
 
 static enum decoder_result read_row(struct decoder *d, struct slice row,

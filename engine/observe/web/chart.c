@@ -165,8 +165,8 @@ static void drop_replaced(struct chart *c)
 
 static void append(struct chart *c, struct row row)
 {
-    row.key.data = arena_copy(&c->texts, row.key.data, row.key.size);
-    row.value.data = arena_copy(&c->texts, row.value.data, row.value.size);
+    row.key = arena_slice(&c->texts, row.key);
+    row.value = arena_slice(&c->texts, row.value);
     c->rows = memory_room(c->rows, c->count, &c->capacity, sizeof *c->rows);
     c->rows[c->count++] = row;
     c->newest_ms = row.time_ms > c->newest_ms ? row.time_ms : c->newest_ms;

@@ -457,7 +457,7 @@ static int add_record(struct alerts *a, const struct shuffle_entry *entry, bool 
     if (!read_sample(&cell, &r->sample)) {
         return error_set(e, MILL_ECORRUPT, "a record that waited for an alert is damaged");
     }
-    r->sample.value.data = arena_copy(&a->arena, r->sample.value.data, r->sample.value.size);
+    r->sample.value = arena_slice(&a->arena, r->sample.value);
     r->time_ms = a->at.is_by_clock ? a->at.now_ms : entry->order;
     a->keys[a->key_count - 1].count++;
     return 0;

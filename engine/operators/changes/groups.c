@@ -371,9 +371,7 @@ int group_give(struct group *g, const struct group_row *row, struct error *e)
     to->end_ms = (double)row->window.end_ms;
     to->state = cell_number((double)row->time_ms);
     if (row->id.size > 0) {
-        to->after = cell_bytes(
-            MILL_STRING,
-            (struct slice){arena_copy(&c->h->arena, row->id.data, row->id.size), row->id.size});
+        to->after = cell_bytes(MILL_STRING, arena_slice(&c->h->arena, row->id));
     }
     return stage_chunk_is_full(c) ? stage_chunk_flush(c, e) : 0;
 }

@@ -44,9 +44,7 @@ void parts_deinit(struct parts *p)
 
 static struct slice keep(struct parts *p, struct slice bytes)
 {
-    return bytes.size == 0
-               ? no_state
-               : (struct slice){arena_copy(&p->arena, bytes.data, bytes.size), bytes.size};
+    return bytes.size == 0 ? no_state : arena_slice(&p->arena, bytes);
 }
 
 /* @return one of the scratch buffers, empty */

@@ -474,7 +474,7 @@ static int run_slices(void *context, struct merge *m, struct error *e)
             forget_records(w, k);
         }
         r.is_new = true;
-        r.value.data = arena_copy(&w->large.values, r.value.data, r.value.size);
+        r.value = arena_slice(&w->large.values, r.value);
         collect(w, &r);
     }
     return rc == 0 ? run_slice(w, k, (double)INFINITY, e) : rc;
@@ -564,7 +564,7 @@ static int add_record(struct joins *w, const struct shuffle_entry *entry, bool i
         return rc == 0 ? sort_record(w, &r, e) : rc;
     }
     if (!is_in_memory) {
-        r.value.data = arena_copy(&w->arena, r.value.data, r.value.size);
+        r.value = arena_slice(&w->arena, r.value);
     }
     for (size_t at = LINE_BYTES; at < r.value.size && at <= 4 * LINE_BYTES; at += LINE_BYTES) {
         __builtin_prefetch(r.value.data + at); /* it is copied when its key runs */
@@ -585,7 +585,7 @@ static int add_entry(struct joins *w, const struct shuffle_entry *entry, bool is
         if (rc != 0) {
             return rc;
         }
-        key.data = arena_copy(&w->arena, key.data, key.size);
+        key = arena_slice(&w->arena, key);
         w->keys[w->key_count++] = (struct join_key){.key = key, .first = w->record_count};
     }
     return shard_is_mark(entry) ? 0 : add_record(w, entry, is_in_memory, e);

@@ -97,7 +97,7 @@ void known_keys_set(struct known_keys *k, struct slice key, struct outcome outco
 {
     outcome.is_stored = outcome.is_stored && k->answers.bytes < ANSWERS_BYTES_MAX;
     if (outcome.is_stored) {
-        outcome.bytes.data = arena_copy(&k->answers, outcome.bytes.data, outcome.bytes.size);
+        outcome.bytes = arena_slice(&k->answers, outcome.bytes);
     }
     uint32_t number = find(k, key);
     check(number != 0);

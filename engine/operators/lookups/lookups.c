@@ -421,7 +421,7 @@ static void add_record(struct giving *to, struct slice bytes, struct outcome out
     struct slice value = {bytes.data + at, bytes.size - at};
     struct mill_cell cell;
     if (outcome.kind == OUTCOME_FAILED && to->l->asking.on_error != LOOKUP_NIL) {
-        outcome.bytes.data = arena_copy(&c->h->arena, outcome.bytes.data, outcome.bytes.size);
+        outcome.bytes = arena_slice(&c->h->arena, outcome.bytes);
         g->state = cell_bytes(MILL_STRING, outcome.bytes);
         g->left |= HAS_FAILED;
         cell = cell_of_msgpack(value);
@@ -547,10 +547,9 @@ static int take_unread(struct lookup *l, uint64_t end, struct taken *t, struct e
             return rc;
         }
         r.from = carried_by(&l->unread);
-        r.bytes.data = arena_copy(&t->arena, r.bytes.data, r.bytes.size);
+        r.bytes = arena_slice(&t->arena, r.bytes);
         if (!l->fits) {
-            r.outcome.bytes.data =
-                arena_copy(&t->arena, r.outcome.bytes.data, r.outcome.bytes.size);
+            r.outcome.bytes = arena_slice(&t->arena, r.outcome.bytes);
         }
         t->items = memory_room(t->items, t->count, &t->capacity, sizeof *t->items);
         t->items[t->count++] = r;

@@ -144,8 +144,7 @@ static int add_missing(struct search *s, struct slice key, uint64_t place, int64
     if (s->is_limited && place > LIMIT_LOOKUP_TRIAL_KEYS) {
         return add(s, key, &(struct outcome){.kind = OUTCOME_LEFT_OUT}, e);
     }
-    s->missing[s->missing_count] =
-        (struct slice){arena_copy(&s->missing_keys, key.data, key.size), key.size};
+    s->missing[s->missing_count] = arena_slice(&s->missing_keys, key);
     s->expired_ms[s->missing_count++] = expired_ms;
     bool is_full =
         s->missing_count == LIMIT_LOOKUP_KEYS_AT_ONCE || s->missing_keys.bytes > KEYS_BYTES_MAX;

@@ -151,8 +151,7 @@ static void close_key(struct calls *c, struct call_key *k)
     buffer_clear(&c->named);
     timers_add_named(&c->timers, &c->named);
     if (c->named.size > 0) {
-        left.named.data = arena_copy(&c->chunk->h->arena, c->named.data, c->named.size);
-        left.named.size = c->named.size;
+        left.named = arena_slice(&c->chunk->h->arena, buffer_slice(&c->named));
     }
     k->has_new_timers = c->is_named || left.deadline_ms != k->times.deadline_ms ||
                         left.timeout_ms != k->times.timeout_ms;

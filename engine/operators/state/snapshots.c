@@ -89,8 +89,7 @@ static int add_stored(struct stage_chunk *c, const struct state_scan *scan, stru
     struct slice state = value.state;
     rc = rc == 0 ? stage_chunk_take_version(c, &state, &old, e) : rc;
     if (rc == 0) {
-        const char *bytes = arena_copy(&c->h->arena, state.data, state.size);
-        struct mill_cell cell = cell_of_msgpack((struct slice){bytes, state.size});
+        struct mill_cell cell = cell_of_msgpack(arena_slice(&c->h->arena, state));
         cell.known = old;
         stage_chunk_add_value(c, scan->key, &cell, false);
     }

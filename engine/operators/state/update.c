@@ -60,8 +60,7 @@ static int set_state(struct stage_chunk *c, struct mill_group *g, const struct s
     struct slice value = scan->value;
     uint16_t old = c->task->initial_version;
     int rc = scan->is_initial ? 0 : stage_chunk_take_version(c, &value, &old, e);
-    const char *bytes = arena_copy(&c->h->arena, value.data, value.size);
-    g->state = cell_of_msgpack((struct slice){bytes, value.size});
+    g->state = cell_of_msgpack(arena_slice(&c->h->arena, value));
     g->changed = (scan->is_initial ? GROUP_INITIAL : 0) | (old > 0 ? GROUP_OLD : 0);
     return rc;
 }

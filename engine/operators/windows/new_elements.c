@@ -24,7 +24,7 @@ int new_elements_add(struct new_elements *n, struct key_item member, struct erro
     struct state_lookup *l = &n->lookup;
     struct slice name = member.rest;
     if (l->count == 0 || !slice_equal(n->names[l->count - 1], name)) {
-        name.data = arena_copy(&n->arena, name.data, name.size);
+        name = arena_slice(&n->arena, name);
         n->names[state_lookup_add(l, member)] = name;
     }
     return l->count == NEW_ELEMENTS_MAX || l->arena.bytes > BYTES_MAX ? new_elements_flush(n, e)

@@ -74,8 +74,7 @@ static void merge_into(const struct stage_chunk *c, struct mill_group *g, const 
         mill_state_lose(g);
         return;
     }
-    const char *kept = arena_copy(&c->h->arena, all->data, all->size);
-    g->after = cell_bytes(MILL_PACKED, (struct slice){kept, all->size});
+    g->after = cell_bytes(MILL_PACKED, arena_slice(&c->h->arena, buffer_slice(all)));
 }
 
 int ranked_parts_merge(struct stage_chunk *c, struct error *e)

@@ -328,7 +328,7 @@ static int add_stored(struct session_run *w, const struct stored_session *stored
     }
     struct slice part = stored->part;
     if (stored->home != SESSION_IN_VALUE) {
-        part.data = arena_copy(&w->c->h->arena, part.data, part.size);
+        part = arena_slice(&w->c->h->arena, part);
     }
     *p = (struct stretch){stored->span, .home = stored->home, .parts = stored->parts};
     rc = window_part_get(w->c, part, &p->cell, e);
@@ -423,7 +423,7 @@ static bool is_full(const struct session_run *w)
 static int begin_key(struct session_run *w, struct slice key, struct error *e)
 {
     int rc = w->key_count >= w->open.values.lookup.wanted || is_full(w) ? run_keys(w, e) : 0;
-    key.data = arena_copy(&w->arena, key.data, key.size);
+    key = arena_slice(&w->arena, key);
     w->keys[w->key_count++].key = key;
     state_values_want(&w->open.values, key);
     return rc;

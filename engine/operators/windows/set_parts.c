@@ -115,8 +115,7 @@ struct mill_cell set_parts_cell(const struct stage_chunk *c, struct summary *s)
 {
     OWNED_BUFFER value = {.max = SIZE_MAX / 2};
     summary_write(c->stage->summary, s, &value);
-    const char *bytes = arena_copy(&c->h->arena, value.data, value.size);
-    return cell_bytes(MILL_PACKED, (struct slice){bytes, value.size});
+    return cell_bytes(MILL_PACKED, arena_slice(&c->h->arena, buffer_slice(&value)));
 }
 
 int set_parts_take(struct stage_chunk *c, const struct mill_group *g, struct mill_cell *kept,

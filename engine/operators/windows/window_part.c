@@ -55,7 +55,7 @@ static int get_summary(const struct stage_chunk *c, struct slice bytes, struct m
         return shard_damaged_window(e);
     }
     if (adopted.data != bytes.data) {
-        adopted.data = arena_copy(&c->h->arena, adopted.data, adopted.size);
+        adopted = arena_slice(&c->h->arena, adopted);
     }
     *cell = rc == 0 ? cell_bytes(MILL_PACKED, adopted)
                     : (struct mill_cell){.kind = MILL_BAD, .ptr = ""};

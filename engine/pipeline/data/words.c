@@ -40,9 +40,7 @@ void splitter_init(struct mill_splitter *s, const char *separator, size_t separa
 {
     check(separator_size < sizeof s->separator);
     *s = (struct mill_splitter){.separator_size = (uint32_t)separator_size};
-    if (separator_size > 0) {
-        memcpy(s->separator, separator, separator_size);
-    }
+    memory_put(s->separator, separator, separator_size);
     dictionary_init(&s->dictionary);
     s->word_capacity = LIMIT_CHUNK_RECORDS_MAX;
     s->words = memory_alloc(s->word_capacity * sizeof *s->words);

@@ -150,9 +150,7 @@ static int frame_row(struct mill_rows *r, const struct buffer *key)
     char *start = r->data.data + r->row_start;
     memmove(start + head, start, row_size);
     bytes_put_u32(start, (uint32_t)key->size);
-    if (key->size > 0) {
-        memcpy(start + sizeof(uint32_t), key->data, key->size);
-    }
+    memory_put(start + sizeof(uint32_t), key->data, key->size);
     bytes_put_u32(start + sizeof(uint32_t) + key->size, (uint32_t)row_size);
     r->data.size += head;
     return 0;

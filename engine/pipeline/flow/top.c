@@ -118,9 +118,7 @@ int mill_top_put_split(struct mill_top *t, double score, double rest, const stru
         .size = (uint32_t)(key->size + value->size),
     };
     entry.bytes = memory_alloc(entry.size);
-    if (key->size > 0) {
-        memcpy(entry.bytes, key->data, key->size);
-    }
+    memory_put(entry.bytes, key->data, key->size);
     memcpy(entry.bytes + key->size, value->data, value->size);
     put(t, &entry);
     return 0;

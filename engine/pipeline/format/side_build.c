@@ -80,8 +80,7 @@ static struct mill_cell cell_in(struct builder *b, uint32_t row, struct slice na
         return column[row];
     }
     mill_pack_exact_at(&packed, &at);
-    const char *bytes = arena_copy(&b->records->arena, packed.data, packed.size);
-    return cell_bytes(MILL_PACKED, (struct slice){bytes, packed.size});
+    return cell_bytes(MILL_PACKED, arena_slice(&b->records->arena, buffer_slice(&packed)));
 }
 
 static bool check_part(struct builder *b, uint32_t column, const struct mill_cell *cell)

@@ -102,8 +102,7 @@ int mill_state_packed(struct mill_group *g, struct arena *arena, const struct bu
     }
     struct mill_cell cell = cell_of_msgpack(buffer_slice(value));
     if (!cell_equals(&g->state, &cell)) {
-        const char *kept = arena_copy(arena, value->data, value->size);
-        cell = cell_of_msgpack((struct slice){kept, value->size});
+        cell = cell_of_msgpack(arena_slice(arena, buffer_slice(value)));
     }
     set_state(g, &cell);
     return 0;

@@ -193,9 +193,7 @@ static void fill_in(const struct host *h, const struct record_location *place,
     first->ordinal = place->ordinal;
     first->name = memory_text(h->position.partition_name);
     first->head_size = (uint32_t)head;
-    if (first->head_size > 0) {
-        memcpy(first->head, place->record.data, first->head_size);
-    }
+    memory_put(first->head, place->record.data, first->head_size);
 }
 
 void record_location_keep(struct host *h, const struct record_location *place)

@@ -271,7 +271,7 @@ static int open_source(struct source *base, const struct source_options *o, stru
     q->batches = memory_zero(q->count + 1, sizeof *q->batches);
     for (uint64_t i = 0; i < q->count; i++) {
         struct slice bytes = o->batches[i];
-        bytes.data = arena_copy(&q->arena, bytes.data, bytes.size);
+        bytes = arena_slice(&q->arena, bytes);
         bool is_text = !o->graph->gives_values;
         const struct request_list *requests =
             is_text && o->graph->is_received ? requests_unpack(&bytes, &q->arena) : NULL;

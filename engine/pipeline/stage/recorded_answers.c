@@ -64,7 +64,7 @@ static void add(struct recorded_answers *r, struct slice key, struct recorded_an
     check(number > 0);
     r->items = memory_room(r->items, number - 1, &r->capacity, sizeof answer);
     if (answer.bytes.size > 0) {
-        answer.bytes.data = arena_copy(&r->arena, answer.bytes.data, answer.bytes.size);
+        answer.bytes = arena_slice(&r->arena, answer.bytes);
     }
     r->items[number - 1] = answer;
 }

@@ -74,7 +74,7 @@ struct mill_cell stage_chunk_merge_summaries(struct stage_chunk *c, const struct
         return *cells;
     }
     struct slice merged = summary_merge(c->stage->summary, cells, g->count, &c->space);
-    merged.data = arena_copy(&c->h->arena, merged.data, merged.size);
+    merged = arena_slice(&c->h->arena, merged);
     return cell_bytes(MILL_PACKED, merged);
 }
 

@@ -42,7 +42,7 @@ void fragment_list_add(struct fragment_list *l, uint32_t number, struct slice fr
     struct reader in = reader_of(fragment);
     int rc = fragment_next(&in, &first, NULL);
     check(rc == 1);
-    first.key.data = arena_copy(&l->keys, first.key.data, first.key.size);
+    first.key = arena_slice(&l->keys, first.key);
     l->items = memory_room(l->items, l->count, &l->capacity, sizeof *l->items);
     l->items[l->count++] = (struct fragment_start){first.key, number};
     l->bytes += fragment.size;

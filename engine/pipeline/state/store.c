@@ -104,9 +104,7 @@ static void append(struct store_batch *b, const struct change *change, struct sl
     check(rc == 0);
     char *at = mempcpy(b->changes.data + b->changes.size, &header, sizeof header);
     at = key.size > 0 ? mempcpy(at, key.data, key.size) : at;
-    if (value.size > 0) {
-        memcpy(at, value.data, value.size);
-    }
+    memory_put(at, value.data, value.size);
     b->changes.size += size;
 }
 

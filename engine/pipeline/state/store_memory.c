@@ -59,12 +59,8 @@ static struct node *node_create(struct slice key, struct slice value)
     n->weight = hash_bytes(key.data, key.size);
     n->left = NULL;
     n->right = NULL;
-    if (key.size > 0) {
-        memcpy(n->bytes, key.data, key.size);
-    }
-    if (value.size > 0) {
-        memcpy(n->bytes + key.size, value.data, value.size);
-    }
+    memory_put(n->bytes, key.data, key.size);
+    memory_put(n->bytes + key.size, value.data, value.size);
     return n;
 }
 

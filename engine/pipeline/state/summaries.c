@@ -274,9 +274,7 @@ static void keep_value(struct summaries *s, struct kept_entry *entry, struct sli
         entry->value = arena_alloc(&s->arena, entry->capacity);
         check_memory(s);
     }
-    if (value.size > 0) {
-        memcpy(entry->value, value.data, value.size);
-    }
+    memory_put(entry->value, value.data, value.size);
     entry->size = (uint32_t)value.size;
 }
 

@@ -18,7 +18,7 @@ static struct slice unescape(struct slice escaped, struct arena *arena)
     if (memchr(escaped.data, '\0', escaped.size) == NULL || key_unescape(escaped, &plain) != 0) {
         return escaped;
     }
-    return (struct slice){arena_copy(arena, plain.data, plain.size), plain.size};
+    return arena_slice(arena, buffer_slice(&plain));
 }
 
 static const char *add_element(const struct key_element *element, struct arena *arena,

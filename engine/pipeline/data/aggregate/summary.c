@@ -126,9 +126,7 @@ void summary_write(const struct summary_schema *schema, struct summary *s, struc
     for (uint32_t i = 0; i < schema->count; i++) {
         at = has_value(schema, s, i) ? write_entry(at, schema->parts[i].kind, &s->entries[i]) : at;
     }
-    if (s->set.size > 0) {
-        memcpy(at, s->set.data, s->set.size);
-    }
+    memory_put(at, s->set.data, s->set.size);
     into->size += size;
 }
 
@@ -293,7 +291,7 @@ static void merge_sketches(const struct summary_schema *schema, uint32_t count,
             struct slice merged = sketch_merge(summary_sketch_of(kind), space->sketches + first,
                                                noted[i], &space->sketch);
             if (noted[i] > 1 && merged.size > 0) {
-                merged.data = arena_copy(&space->merged, merged.data, merged.size);
+                merged = arena_slice(&space->merged, merged);
             }
             space->sum.entries[i].value = merged;
         }

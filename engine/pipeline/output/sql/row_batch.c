@@ -474,7 +474,7 @@ static void move_cells(struct row_batch *s, struct row_batch_row *row)
 
 void row_batch_add(struct row_batch *s, struct slice bytes)
 {
-    bytes.data = arena_copy(&s->arena, bytes.data, bytes.size);
+    bytes = arena_slice(&s->arena, bytes);
     struct slice rest = bytes;
     s->wants_only_key = row_fields_take_deletion(&rest);
     struct row_fields fields = row_fields_read(rest, s->is_keyed);

@@ -404,7 +404,7 @@ static struct slice id_of(struct ledgers *all, struct slice key, struct change_w
 static void add_id(struct id_list *list, struct slice id, uint32_t group, uint32_t flags)
 {
     check(list->count < 2 * IDS_MAX);
-    id.data = arena_copy(&list->arena, id.data, id.size);
+    id = arena_slice(&list->arena, id);
     list->items[list->count++] = (struct row_id){id, group, flags};
 }
 

@@ -336,7 +336,7 @@ static int read_key(struct edit_lines *l, const struct state_line *line, struct 
                          "most 64 KiB");
     }
     l->operators[k->operator_index].line = k->line;
-    k->key = (struct slice){arena_copy(&l->arena, key.data, key.size), key.size};
+    k->key = arena_slice(&l->arena, buffer_slice(&key));
     k->group = key_state_of(k->key).group;
     l->keys = memory_room(l->keys, l->key_count, &l->key_capacity, sizeof *k);
     l->keys[l->key_count++] = *k;

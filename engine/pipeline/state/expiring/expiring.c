@@ -134,7 +134,7 @@ static int search_block(struct search *s, struct slice entries, struct candidate
             continue;
         }
         if (entry.value.size > 0 && entry.time_ms >= s->x->stored.closed_ms) {
-            entry.value.data = arena_copy(&s->x->values, entry.value.data, entry.value.size);
+            entry.value = arena_slice(&s->x->values, entry.value);
             s->lookup->found[c.place] = entry.value;
             s->lookup->times[c.place] = entry.time_ms;
         }
