@@ -16,6 +16,7 @@
 /* A fragment of a large change fills a memtable, however large it is: the next but one waits. */
 #define REDO_MEMTABLE_BYTES (2 * MIB)
 #define REDO_MEMTABLE_COUNT 2
+#define REDO_LEVEL0_FILES   24
 
 #define STATE_BLOCK_BYTES    (8 * KIB)
 #define STATE_FILE_BYTES     (16 * MIB)
@@ -190,9 +191,12 @@ rocksdb_options_t *store_parts_options(rocksdb_cache_t *cache)
     return o;
 }
 
+/* The change log waits in level 0 until it is removed. On the last level, RocksDB would write all
+ * of it again in each catch-up, when the ingestion releases its snapshot (store_ingest.h). */
 rocksdb_options_t *store_redo_options(rocksdb_cache_t *cache)
 {
     rocksdb_options_t *o = plain_options(cache, REDO_MEMTABLE_BYTES, REDO_MEMTABLE_COUNT, false);
+    rocksdb_options_set_level0_file_num_compaction_trigger(o, REDO_LEVEL0_FILES);
     rocksdb_options_set_level0_slowdown_writes_trigger(o, SMALL_LEVEL0_SLOW);
     rocksdb_options_set_level0_stop_writes_trigger(o, SMALL_LEVEL0_STOP);
     return o;

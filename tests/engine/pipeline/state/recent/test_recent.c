@@ -628,6 +628,25 @@ static void a_later_write_tells_that_the_thread_has_failed(void **state)
 }
 #endif
 
+/* On a deeper level, the next ingestion would have each of these files written again. */
+static void the_tables_of_the_log_stay_in_level_0(void **state)
+{
+    struct fixture *x = *state;
+    struct rocksdb_store *s = (struct rocksdb_store *)x->store;
+    for (int i = 0; i < 20; i++) {
+        OWNED_BATCH *b = store_batch_create();
+        store_batch_put(b, STORE_STATE, slice_of("key"), slice_of("value"));
+        assert_int_equal(store_write(x->store, b, true, NULL), 0);
+        char *text = NULL;
+        rocksdb_flush_cf(s->db, s->flush, store_handle(s, STORE_REDO), &text);
+        assert_null(text);
+    }
+    char *count = rocksdb_property_value_cf(s->db, store_handle(s, STORE_REDO),
+                                            "rocksdb.num-files-at-level0");
+    assert_string_equal(count, "20");
+    rocksdb_free(count);
+}
+
 /* --- threads --- */
 
 #define WRITE_COUNT 40
@@ -699,6 +718,7 @@ TEST_SUITE()
         TEST(a_store_that_keeps_its_format_has_no_log),
         TEST(a_write_does_not_wait_for_the_file_and_closing_uses_it),
         TEST(a_deadline_that_is_on_its_way_to_the_tables_can_be_removed),
+        TEST(the_tables_of_the_log_stay_in_level_0),
         TEST(who_has_seen_the_rest_of_a_batch_finds_all_its_state),
     };
     return cmocka_run_group_tests_name("state/recent/recent", tests, NULL, NULL);
