@@ -135,8 +135,8 @@ static uint64_t hash_of(const struct join_record *r)
  * The order in which the pairs of an earlier join arrive depends on batches too, and their paths
  * have no room for another partner. A hash of the pair orders those.
  */
-static int position_of_pair(struct joins *w, struct join_record *a, struct join_record *b,
-                            struct input_position *p, struct error *e)
+static int position_of_pair(struct joins *w, struct slice key, struct join_record *a,
+                            struct join_record *b, struct input_position *p, struct error *e)
 {
     int order = position_compare(&a->position, &b->position);
     bool is_in_order = w->feeds_arrival && position_has_same_source(&a->position, &b->position) &&
@@ -155,7 +155,7 @@ static int position_of_pair(struct joins *w, struct join_record *a, struct join_
         position_descend(p, later->pair_count++);
         w->overtaken += w->feeds_time && !later->is_new;
     } else if (w->follows_join) {
-        position_mix(p, hash_of(later) * 31 + hash_of(partner));
+        position_mix(p, hash_of(later) * 31 + hash_of(partner) + hash_bytes(key.data, key.size));
     } else {
         rc = join_ties_rank(&w->ties, &w->keep, later, e);
         position_pair(p, &partner->position, (uint64_t)fabs(a->time_ms - b->time_ms),
@@ -207,7 +207,7 @@ static int match(struct joins *w, struct slice key, struct join_record *r, bool 
             join_keep_match(&w->keep, other);
             r->is_matched = true;
             struct input_position position;
-            rc = position_of_pair(w, r, other, &position, e);
+            rc = position_of_pair(w, key, r, other, &position, e);
             rc = rc == 0 ? give(w, key, sides, 0, position, e) : rc;
         }
     }

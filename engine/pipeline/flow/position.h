@@ -157,11 +157,12 @@ static inline void position_pair(struct input_position *p, const struct input_po
     position_descend(p, rank);
 }
 
-/** Fill the path, and put a hash into its end: an order that is fixed, but means nothing. */
+/** Fill the path with a hash: an order that is fixed, but means nothing. The hash takes all free
+ * bits, and at least the last 32, since equal positions would go by arrival. */
 static inline void position_mix(struct input_position *p, uint64_t hash)
 {
     const uint64_t end = (uint64_t)1 << POSITION_SHARD_BITS;
-    const uint64_t last_bits = (uint64_t)0xfffff * 2 * end;
+    const uint64_t last_bits = (UINT32_MAX | (position_end_of_path(p) - 1) / (2 * end)) * 2 * end;
     p->offset = (p->offset & ~last_bits) | (hash & last_bits) | end;
 }
 
