@@ -43,6 +43,7 @@ enum marshal_slot {
     MARSHAL_LONGS,     /**< all long integers by their texts, as weak values */
     MARSHAL_OUTLINES,  /**< struct buffer *, with the rest of partial tables (partial.h) */
     MARSHAL_ROUND,     /**< counts how often that was emptied */
+    MARSHAL_SAID_LOST, /**< set after the warning of inherited.c, which takes a lock */
     MARSHAL_NAMES      /**< the first of 2^MARSHAL_NAME_BITS member names that were read lately */
 };
 

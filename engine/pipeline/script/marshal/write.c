@@ -492,7 +492,7 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
         return;
     }
     if (tabref(t->metatable) != NULL && texts.of == NULL) {
-        marshal_note_inherited(w->L, t);
+        marshal_note_inherited(w, t);
     }
     if (w->captured != NULL && !w->changes) {
         look_at(w, t, texts);
@@ -754,7 +754,7 @@ static void json_table(struct writer *w, GCtab *t, size_t depth)
         return;
     }
     if (tabref(t->metatable) != NULL && texts.of == NULL) {
-        marshal_note_inherited(w->L, t);
+        marshal_note_inherited(w, t);
     }
     int32_t length = length_of(t, texts.is_object);
     if (length < 0) {

@@ -49,7 +49,7 @@ static inline struct spelling texts_of(const GCtab *context, const GCtab *t)
 }
 
 /* Warn if a table that is written has a field only through __index (inherited.c). */
-void marshal_note_inherited(lua_State *L, GCtab *t);
+void marshal_note_inherited(const struct writer *w, GCtab *t);
 
 /* A table is a list if its names are 1 to n. An empty table is a list, unless it is marked as an
  * object.
