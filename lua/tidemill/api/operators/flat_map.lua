@@ -4,6 +4,7 @@
 local aggregates = require "tidemill.api.aggregates"
 local doubts = require "tidemill.api.doubts"
 local field_names = require "tidemill.api.field_names"
+local list_length = require("tidemill.values.values").list_length
 local options = require "tidemill.api.options"
 local results = require "tidemill.api.results"
 
@@ -34,6 +35,7 @@ end
 
 local HOLE = "returned a list with a nil in it, and the elements after it are dropped; append \z
    with list[#list + 1] = value"
+local BEFORE_FIRST = "returned a list with an index below 1, whose element is dropped; begin at 1"
 local NAMED = "returned a table with named fields, which gives no record; return { record }"
 local BESIDE_EMIT = "its function's parameter %q is emit, so the list that it returns is \z
    dropped; remove that parameter, or call it for each element"
@@ -51,9 +53,14 @@ local function make_checks(linker, node)
    end
    function checks.hole() say(HOLE) end
    function checks.rest(list, length)
-      local key = next(list, length > 0 and length or nil)
-      if type(key) == "number" and key > length then say(HOLE) end
-      if type(key) == "string" and length == 0 and key ~= "n" then say(NAMED) end
+      if list_length(list) then return end
+      for key in next, list do
+         if type(key) == "number" then
+            if key > length then say(HOLE) elseif key < 1 then say(BEFORE_FIRST) end
+         elseif length == 0 and key ~= "n" then
+            say(NAMED)
+         end
+      end
    end
    function checks.beside_emit(result)
       if type(result) == "table" and next(result) ~= nil then say(BESIDE_EMIT) end
