@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-/** Like qsort, but `items` may be NULL if there are none. For qsort, that is undefined. */
+/** Like qsort, but `items` may be NULL if `count` is 0, which qsort does not allow. */
 static inline void sort_array(void *items, size_t count, size_t item_size,
                               int (*order)(const void *left, const void *right))
 {
