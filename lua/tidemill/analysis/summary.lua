@@ -123,12 +123,14 @@ local function reached_by(value)
    return list
 end
 
---- Count down the members of a *row*: a small table that leads to no function or metatable.
+--- Count down the members of a *row*: a small table that leads to no function, metatable or memory.
 ---@param value any
 ---@param room integer
 ---@return integer room what is left of it; negative if the value is neither a row nor a scalar
 local function room_after(value, room)
-   if type(value) ~= "table" then return type(value) == "function" and -1 or room end
+   if SCALARS[type(value)] then return room end
+   if type(value) == "function" or library.is_memory(value) then return -1 end
+   if type(value) ~= "table" then return room end
    if debug.getmetatable(value) then return -1 end
    for key, member in next, value do
       if room <= 0 or UNFOLLOWED[key] or not SCALARS[type(key)] then return -1 end
@@ -219,9 +221,9 @@ end
 ---@return boolean
 function Summary:may_pass_memory()
    local first = self:effects().frames[1]
-   for holder in pairs(first and first.may_change and self:reach() or {}) do
-      for _, value in next, reached_by(holder) do
-         if library.is_memory(value) then return true end
+   for holder in pairs(first and first.may_change and reach(self.f, true) or {}) do
+      for key, value in next, reached_by(holder) do
+         if library.is_memory(key) or library.is_memory(value) then return true end
       end
    end
    return false
