@@ -109,8 +109,12 @@ for _, way in ipairs {
    { "P", ARRAY .. "local P = ffi.new('char *[2]')",
       "fill(P, 1, cast('char *', P)[0] + 1) return cast('char *', P)[0]" },
    { "B", BUFFER, "return #B:put('x')" },
+   { "B", "do local B = 0 end -- lint: ignore T103\n" .. BUFFER, "return #B:put('x')" },
+   { "G", "do local G = 0 end -- lint: ignore T103\n G = { n = 0 }", "return aside(bump, G)" },
+   { "R", ARRAY .. ROWS .. "R[20000].far = { A }",
+      "local a = R[19999 + e.n].far[1] fill(a, 1, a[0].n + 1) return a[0].n" },
 } do
-   it(("noticed: %s %s"):format(way[2], way[3]), function()
+   it(("noticed: %s %s"):format(way[2]:gsub("\n", " "), way[3]), function()
       local has_state, said = try(unpack(way, 2))
       assert.is_true(has_state)
       assert.matches(('^[^\n]*the captured variable "%s"[^\n]*$'):format(way[1]), said)
@@ -144,6 +148,7 @@ for _, way in ipairs {
    { ARRAY .. "for i = 1, 20000 do T[i] = { data = A } end", "return aside(type, T)" },
    { ARRAY .. "for i = 1, 600000 do T[i] = i end", "return ('%d'):format(T[e.n])" },
    { BUFFER .. "--[[ -- lint: ignore T103 ]]", "return B:reset():put(e.n):tostring()" },
+   { "-- lint: ignore T103\n" .. BUFFER, "return B:reset():put(e.n):tostring()" },
    { ARRAY .. "local re = mill.regex('(a+)')", "return (re:match(mill.json.encode(e) .. 'a'))" },
    { BUFFER .. "B:put('x')", "return B:tostring()" },
    { "", "return require('m').n" },
@@ -151,7 +156,7 @@ for _, way in ipairs {
    { "", "return load('return 1')()" },
    { "", "return { n = T.n }", "return bump(e)" },
 } do
-   it(("no alarm: %s %s"):format(way[1], way[2]), function()
+   it(("no alarm: %s %s"):format(way[1]:gsub("\n", " "), way[2]), function()
       assert.same({ false, "" }, { try(unpack(way)) })
    end)
 end

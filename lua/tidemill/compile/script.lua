@@ -253,8 +253,8 @@ function M.plan(spec)
    made.is_offline, made.answers = spec.is_offline, spec.answers
    made.may_call_c = spec.allowed.ffi or spec.allowed.require
    made.is_question = steps.is_question(spec.steps)
-   made.texts = {}
-   for i, file in ipairs(attachments.lua_files(spec)) do made.texts[i] = file.text end
+   made.files, made.texts = attachments.lua_files(spec), {}
+   for i, file in ipairs(made.files) do made.texts[i] = file.text end
    shifted_keys.check(made)
    check_allowed(made, spec.allowed)
    ask_for_headers(made, spec)

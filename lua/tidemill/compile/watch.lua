@@ -10,6 +10,7 @@ local environment = require "tidemill.api.environment"
 local ffi = require("tidemill.abi").ffi
 local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
+local ignored = require "tidemill.compile.ignored"
 local inputs = require "tidemill.api.inputs"
 local is_exact = require("tidemill.values.numbers").is_exact
 local library = require "tidemill.analysis.library"
@@ -35,7 +36,6 @@ local NEAR_PLACES, NEAR_MEMBERS = 2000, 100
 local TOO_LARGE = "%s captures tables that the job may change, and they are too large to watch in "
    .. "full, so a change may get no warning; keep state with map_with_state"
 
-local MEANT = "local ([%w_, ]+)=[^\n]-%-%-%s*lint: ignore [^\n]-T103"
 local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 
 --- A *place* is a table, a variable, a coroutine or memory. A *row* is a small table that has no
@@ -64,7 +64,7 @@ local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 ---@field seen table<any, integer> the values that count by their address, and from which round on
 ---@field variables table<string, true> the ids of those that have a place
 ---@field reported table<any, true> the tables, and the ids of variables, that are known to change
----@field meant table<string, true> the names of the locals whose line says to ignore T103
+---@field is_meant fun(f: function, upvalue: integer): boolean its `local` says to ignore T103
 ---@field cut table<string, true> the labels of the places that a limit has cut off
 ---@field buffer string.buffer for the bytes of a piece
 local Watch = {}
@@ -114,7 +114,7 @@ function Watch:add_place(read, label, text, size)
       self.cut[label] = true
       return
    end
-   local kept = is_weak(read()) and merged(read()) or nil
+   local kept = not size and is_weak(read()) and merged(read()) or nil
    table.insert(self.places, { read = read, label = label, text = text, kept = kept, size = size })
 end
 
@@ -140,7 +140,7 @@ function Watch:add_variable(id, name, label, read)
    if self.variables[id] then return end
    self.variables[id] = true
    local text = label .. " " .. captured.text_of { how = "has seen a change of", name = name }
-   self:add_place(read, label, not (self.reported[id] or self.meant[name]) and text)
+   self:add_place(read, label, not self.reported[id] and text)
 end
 
 ---@param globals table
@@ -156,7 +156,9 @@ end
 ---@param label string
 function Watch:add_function(f, label)
    for i = 1, debug.getinfo(f, "u").nups do
-      self:add_variable(tostring(debug.upvalueid(f, i)), debug.getupvalue(f, i), label, function()
+      local id = tostring(debug.upvalueid(f, i))
+      if self.is_meant(f, i) then self.reported[id] = true end
+      self:add_variable(id, debug.getupvalue(f, i), label, function()
          return { (select(2, debug.getupvalue(f, i))) }
       end)
    end
@@ -300,6 +302,7 @@ end
 ---@param place tidemill.Watched
 ---@return boolean is_complete
 function Watch:add_members(place)
+   if place.size then return true end
    local held, count = place.read(), 0
    local function add(value)
       local is_near = count < NEAR_MEMBERS and #self.places < NEAR_PLACES
@@ -386,11 +389,8 @@ end
 ---@return tidemill.Watch
 local function new_watch(plan, summary_of)
    local self = setmetatable({ places = {}, pieces = {}, explored = 0, round = 0, seen = {},
-      variables = {}, reported = {}, meant = {}, cut = {},
-      buffer = require("string.buffer").new() }, Watch)
-   for names in table.concat(plan.texts or {}, "\n"):gmatch(MEANT) do
-      for name in names:gmatch("[%w_]+") do self.meant[name] = true end
-   end
+      variables = {}, reported = {}, cut = {}, buffer = require("string.buffer").new(),
+      is_meant = ignored.of_variables(plan.files or {}, "T103") }, Watch)
    local uses = {}
    for _, operator in ipairs(plan.operators) do
       for _, f in ipairs(captured.functions_of(operator.node)) do

@@ -8,6 +8,7 @@ local edition = require "tidemill.tools.lint.edition"
 local editions = require "tidemill.api.editions"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
+local ignored = require "tidemill.compile.ignored"
 local literals = require "tidemill.tools.lint.literals"
 local luacheck = require "tidemill.tools.lint.luacheck"
 local mistakes = require "tidemill.tools.mistakes"
@@ -64,22 +65,13 @@ local function describe(spec, plan)
    return script
 end
 
---- Whether a comment in the line, or alone in the line above, says to ignore the code.
-local function is_silenced(lines, code, number)
-   local above = (lines[number - 1] or ""):match("^%s*(%-%-.*)$") or ""
-   for _, text in ipairs { lines[number] or "", above } do
-      if (text:match("%-%-%s*lint: ignore (.*)$") or ""):find(code, 1, true) then return true end
-   end
-   return false
-end
-
 local function find(script, rules, left_out)
    local found, seen, lines = {}, {}, {}
    for path, text in pairs(script.texts) do lines[path] = collections.lines(text) end
    local function report(code, place, text)
       local one = { path = place.path, line = place.line, code = code, text = text }
       one.key = ("%s:%09d:%s:%s"):format(one.path, one.line, code, text)
-      if seen[one.key] or is_silenced(lines[one.path] or {}, code, one.line) then return end
+      if seen[one.key] or ignored.in_line(lines[one.path] or {}, code, one.line) then return end
       seen[one.key] = true
       found[#found + 1] = one
    end
@@ -112,7 +104,7 @@ end
 local function stands(script, spec, finding)
    local place = script.place_of(finding)
    local text = script.texts[place.path] or ""
-   if is_silenced(collections.lines(text), finding.lint_code, place.line) then return false end
+   if ignored.in_line(collections.lines(text), finding.lint_code, place.line) then return false end
    finding.text = ("%s (if it is meant, add -- lint: ignore %s)"):format(editions.text_of(finding),
       finding.lint_code)
    if place.path == spec.path or text:find(editions.MODULES[2], 1, true) then return true end
