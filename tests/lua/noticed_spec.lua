@@ -108,6 +108,8 @@ for _, way in ipairs {
    { "P", ARRAY .. "local P = A + 1 _G.keep = A", "return bump(P)" },
    { "P", ARRAY .. "local P = ffi.new('char *[2]')",
       "fill(P, 1, cast('char *', P)[0] + 1) return cast('char *', P)[0]" },
+   { "T", ARRAY .. "T.one = ffi.metatype('struct { int n; }', \z
+      { __eq = function(a, b) return a.n == b.n end })()", "return aside(bump, T.one)" },
    { "B", BUFFER, "return #B:put('x')" },
    { "B", "do local B = 0 end -- lint: ignore T103\n" .. BUFFER, "return #B:put('x')" },
    { "G", "do local G = 0 end -- lint: ignore T103\n G = { n = 0 }", "return aside(bump, G)" },

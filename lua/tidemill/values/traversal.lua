@@ -24,7 +24,7 @@ local function step(place)
    place[3] = i
    local key = keys[i]
    local value = rawget(place[1], key)
-   if value ~= nil then return key, value end
+   if value or value == false then return key, value end -- `~= nil` calls a struct's __eq
    return step(place) -- the loop's body removed this key
 end
 
@@ -55,7 +55,7 @@ local function next_in_order(t, key)
       last.i = last.i + 1
       key = last.keys[last.i]
       local value = rawget(t, key)
-      if value ~= nil then return key, value end
+      if value or value == false then return key, value end
    end
    return nil
 end
