@@ -24,6 +24,34 @@ local function is_fixed(list, ins, register)
    return not (from.is_written or accesses.input_of(list, from))
 end
 
+local HEADS = { FORI = true, ITERC = true, ITERN = true }
+
+--- Whether no round of a loop skips a write, or breaks.
+---@param list table[]
+---@param head table
+---@param write table
+---@return boolean
+local function is_in_each_round(list, head, write)
+   local last = list[head.op == "FORI" and head.goal - 1 or head.at + 1]
+   local skips = reached(list, last.goal, function(ins)
+      return not (ins.write and ins.slot == write.slot or ins.callee == error)
+   end)[last.at]
+   local breaks = reached(list, last.goal, function(ins) return ins ~= last end)[last.at + 1]
+   return not (skips or breaks)
+end
+
+--- The loop whose variable a fixed register is computed from.
+---@param list table[]
+---@param ins table
+---@param register integer
+---@return table? head
+local function loop_of(list, ins, register)
+   local from, head = origins(list, ins, register)[1], nil
+   if HEADS[from.op] then return from end
+   for _, read in ipairs(from.reads) do head = head or loop_of(list, from, read) end
+   return head
+end
+
 --- The instruction from which a write fills the same positions in each call: itself, or the head
 --- of a fixed loop in which no round skips it or breaks.
 ---@param list table[]
@@ -32,14 +60,9 @@ end
 local function even_start(list, write)
    if write.op ~= "TSETV" then return write.op == "TSETB" and write or nil end
    if not is_fixed(list, write, write.c) then return nil end
-   local head = origins(list, write, write.c)[1]
-   if head.op == "KSHORT" then return write end
-   local last = list[head.op == "FORI" and head.goal - 1 or head.at + 1]
-   local skips = reached(list, last.goal, function(ins)
-      return not (ins.write and ins.slot == write.slot or ins.callee == error)
-   end)[last.at]
-   local breaks = reached(list, last.goal, function(ins) return ins ~= last end)[last.at + 1]
-   return not (skips or breaks) and head or nil
+   local head = loop_of(list, write, write.c)
+   if not head then return write end
+   return is_in_each_round(list, head, write) and head or nil
 end
 
 --- Whether an instruction is the head of a loop with literal bounds, which fills a position.
@@ -56,23 +79,67 @@ local function fills_position(list, head, named)
       bounds[i] = from.d
    end
    for at = head.at, head.goal - 1 do
-      if list[at].slot == named.slot and even_start(list, list[at]) == head then
+      if list[at].slot == named.slot and even_start(list, list[at]) == head
+         and origins(list, list[at], list[at].c)[1] == head then
          return bounds[1] <= named.position and named.position <= bounds[2] and bounds[3] == 1
       end
    end
    return false
 end
 
+--- A name for a value that comes straight from an argument, such as `#e.tags + 1`.
+---@param list table[]
+---@param ins table
+---@param register integer
+---@return string?
+local function input_in(list, ins, register)
+   local from, other = unpack(origins(list, ins, register) --[[@as table[] ]])
+   if not from or other or from.at >= ins.at then return nil end
+   if from.op ~= "LEN" and not from.op:find("VN$") then return accesses.input_of(list, from) end
+   local base = input_in(list, from, from.reads[1])
+   return base and base .. " " .. from.op .. (from.literal or "")
+end
+
+--- The name of the input that tells how far a loop counts.
+---@param list table[]
+---@param head table
+---@return string?
+local function count_of(list, head)
+   if head.op ~= "FORI" then return nil end
+   return input_in(list, head, head.a + 1) or input_in(list, head, head.a)
+end
+
+--- Whether a loop stays within what a write has filled. A count that the function computes is
+--- taken for that of the write.
+---@param list table[]
+---@param head table
+---@param own table[] the list of the write
+---@param write table
+---@return boolean
+local function stays_within(list, head, own, write)
+   local count = count_of(list, head)
+   if not count then return true end
+   local filler = write.op == "TSETV" and origins(own, write, write.c)[1]
+   local filled = filler and count_of(own, filler)
+   return (filled == count or filled == count:gsub(" SUBVN%d+$", ""))
+      and is_in_each_round(own, filler --[[@as table]], write)
+end
+
 --- Whether a load may give a position that a write has filled only in an earlier call.
 ---@param list table[]
 ---@param load table
+---@param own table[] the list of the write
 ---@param write table
 ---@return boolean
-local function may_load(list, load, write)
+local function may_load(list, load, own, write)
    if not load.slot or load.slot:sub(1, -3) ~= write.slot:sub(1, -3) then return false end
    if load.op == "TGETB" then return scratch.sees(load, write) end
    local index = origins(list, load, load.c)[1]
-   if index.op == "FORI" and not is_fixed(list, load, load.c) then return false end
+   if index.op == "SUBVN" then index = origins(list, index, index.b)[1] end
+   if index.op == "FORI" and not is_fixed(list, load, load.c)
+      and stays_within(list, index, own, write) then
+      return false
+   end
    return not (list[write.at] == write and write.op == "TSETV"
       and flow.origin(list, load, load.c) == flow.origin(list, write, write.c))
 end
@@ -81,10 +148,11 @@ end
 ---@param frame tidemill.Frame
 ---@param list table[]
 ---@param ins table
+---@param own table[] the list of the write
 ---@param write table
 ---@return boolean
-local function reads_blindly(frame, list, ins, write)
-   if ins.op:find("^TGET[BV]") then return may_load(list, ins, write) end
+local function reads_blindly(frame, list, ins, own, write)
+   if ins.op:find("^TGET[BV]") then return may_load(list, ins, own, write) end
    local call = ins.op:find("^RET") and frame.caller and frame.caller.ins
    if call and call.op == "CALL" and call.b == 1 then return false end -- the result is dropped
    local last = ins.reads[(ins.reads_up_to or math.huge) + 1]
@@ -140,7 +208,7 @@ function M.are_read(lists, own, write)
    local verdict
    for frame, list in pairs(lists) do
       for _, ins in ipairs(list) do
-         if reads_blindly(frame, list, ins, write) and is_exposed(lists, own, write, ins) then
+         if reads_blindly(frame, list, ins, own, write) and is_exposed(lists, own, write, ins) then
             if is_sure(own, write, ins) then return "surely" end
             verdict = "maybe"
          end
