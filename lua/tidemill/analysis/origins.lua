@@ -1,6 +1,7 @@
 --- Finds the line in which a variable got its value, before a function captured it.
 local bytecode = require "tidemill.analysis.bytecode"
 local dumps = require "tidemill.analysis.dumps"
+local flow = require "tidemill.analysis.flow"
 local jutil = require "jit.util"
 
 local M = {}
@@ -20,14 +21,14 @@ end
 ---@param f tidemill.Code
 ---@param outer (integer|false)[] the lines of its own upvalues
 local function add_inner(found, f, outer)
-   local written = {}
-   for _, ins in ipairs(bytecode.instructions(f)) do
-      for register = ins.first or 1, ins.last or 0 do written[register] = ins.line end
+   local list = bytecode.instructions(f)
+   for _, ins in ipairs(list) do
       if ins.op == "FNEW" then
          local lines = {}
          for i, from in ipairs(dumps.upvalues(ins.constant)) do
             local place = place_of(ins.constant, i)
-            lines[i] = written[from.register] or outer[from.upvalue] or false
+            local writer = from.register and flow.writer(list, ins, from.register)
+            lines[i] = writer and writer.line or outer[from.upvalue] or false
             if found[place] == nil then found[place] = lines[i] end
             if found[place] ~= lines[i] then found[place] = false end
          end

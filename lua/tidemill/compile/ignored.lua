@@ -32,10 +32,12 @@ function M.of_variables(files, code)
    end
    return function(f, upvalue)
       local file = commented[debug.getinfo(f, "S").source]
-      local number = file and file.origin(f, upvalue)
-      if not number or not M.in_line(file.lines, code, number) then return false end
       local declaration = "local[%w_,%s]*[,%s]" .. debug.getupvalue(f, upvalue) .. "%f[^%w_]"
-      return file.lines[number]:find(declaration) ~= nil
+      for number = file and file.origin(f, upvalue) or 0, 1, -1 do
+         local is_declared = (file.lines[number] or ""):find(declaration)
+         if is_declared then return M.in_line(file.lines, code, number) end
+      end
+      return false
    end
 end
 

@@ -10,6 +10,8 @@ end
 it("takes a comment in the line, or alone above it", function()
    assert.is_true(is_meant("local b, a = {}, {}" .. MEANT .. USE))
    assert.is_true(is_meant(MEANT .. "local a = {\n{},\n}" .. USE))
+   assert.is_true(is_meant("local a" .. MEANT .. "\na = {}" .. USE))
+   assert.is_true(is_meant("local a =" .. MEANT .. "type(1)" .. USE))
    assert.is_false(is_meant("local b" .. MEANT .. "local a = {}" .. USE))
    assert.is_false(ignored.in_line({ MEANT }, "T102", 1))
 end)
