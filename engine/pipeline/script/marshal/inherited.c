@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "base/memory.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/script/marshal/writer.h"
 
@@ -10,25 +11,43 @@
 
 #define NOT_KEPT "through its metatable, which states, outputs and operators by key do not keep"
 
-/* @param key of the lost field; NULL if it is unknown */
-static void warn_of_default(GCtab *context, const TValue *key)
+/* @return NULL if it is not a function in Lua */
+static const GCproto *proto_of(const TValue *value)
+{
+    return tvisfunc(value) && isluafunc(funcV(value)) ? funcproto(funcV(value)) : NULL;
+}
+
+/* @param lost the key of a field, or an __index that is no table */
+static void warn_of_default(GCtab *context, const TValue *lost)
 {
     setboolV(arrayslot(context, MARSHAL_SAID_LOST), true);
-    if (key != NULL && tvisstr(key)) {
+    if (tvisstr(lost)) {
         doubts_note("inherited",
                     "a table has the field \"%s\" only " NOT_KEPT
                     "; set the field in the table itself",
-                    strVdata(key));
+                    strVdata(lost));
         return;
     }
-    doubts_note("inherited", "a table may get fields " NOT_KEPT "; set them in the table itself, "
-                             "and return it as setmetatable(t, nil)");
+    const GCproto *f = proto_of(lost);
+    bool has_place = f != NULL && proto_chunknamestr(f)[0] == '@';
+    OWNED char *place =
+        has_place ? text_format("%s:%d: ", proto_chunknamestr(f) + 1, (int)f->firstline) : NULL;
+    doubts_note("inherited",
+                "%sa table may get fields " NOT_KEPT "; set those that it needs in the table "
+                "itself, and pass it on as setmetatable(t, nil)",
+                has_place ? place : "");
+}
+
+static bool is_class(lua_State *L, const TValue *value)
+{
+    return tvistab(value) && lj_tab_getstr(tabV(value), mmname_str(G(L), MM_index)) != NULL;
 }
 
 /* Whether a member of a parent is data, which the table does not override. */
 static bool is_default(lua_State *L, GCtab *t, const TValue *key, const TValue *value)
 {
-    if (tvisnil(value) || tvisfunc(value) || !tvisnil(lj_tab_get(L, t, key))) {
+    if (tvisnil(value) || tvisfunc(value) || is_class(L, value) ||
+        !tvisnil(lj_tab_get(L, t, key))) {
         return false;
     }
     return !tvisstr(key) ||
@@ -55,8 +74,8 @@ static bool find_default(lua_State *L, GCtab *t, const GCtab *parent, TValue *ke
 
 static bool is_function_of_engine(const TValue *value)
 {
-    return tvisfunc(value) && isluafunc(funcV(value)) &&
-           text_starts_with(proto_chunknamestr(funcproto(funcV(value))), "=tidemill.");
+    const GCproto *f = proto_of(value);
+    return f != NULL && text_starts_with(proto_chunknamestr(f), "=tidemill.");
 }
 
 void marshal_note_inherited(const struct writer *w, GCtab *t)
@@ -71,7 +90,7 @@ void marshal_note_inherited(const struct writer *w, GCtab *t)
             return;
         }
         if (!tvistab(parent)) { /* a function, or the view of a record */
-            warn_of_default(w->context, NULL);
+            warn_of_default(w->context, parent);
             return;
         }
         TValue key;
