@@ -35,7 +35,8 @@ end
 
 local HOLE = "returned a list with a nil in it, and the elements after it are dropped; append \z
    with list[#list + 1] = value"
-local BEFORE_FIRST = "returned a list with an index below 1, whose element is dropped; begin at 1"
+local BAD_INDEX = "returned a list with an index like 0 or 1.5, whose element is dropped; \z
+   count from 1"
 local NAMED = "returned a table with named fields, which gives no record; return { record }"
 local BESIDE_EMIT = "its function's parameter %q is emit, so the list that it returns is \z
    dropped; remove that parameter, or call it for each element"
@@ -56,7 +57,7 @@ local function make_checks(linker, node)
       if list_length(list) then return end
       for key in next, list do
          if type(key) == "number" then
-            if key > length then say(HOLE) elseif key < 1 then say(BEFORE_FIRST) end
+            if key > length then say(HOLE) elseif key < 1 or key % 1 ~= 0 then say(BAD_INDEX) end
          elseif length == 0 and key ~= "n" then
             say(NAMED)
          end
