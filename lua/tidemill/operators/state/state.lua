@@ -184,7 +184,8 @@ end
 ---   between its calls, since the function is not tame (analysis/summary.lua)
 ---@param how table? is_frank: the function updates each table that it changed;
 ---   is_quiet: nobody sees it if a call runs twice; has_timers; migration: brings old states into
----   their present form (migration.lua); outer: what the function can reach, tame or not
+---   their present form (migration.lua); outer: what the function can reach, tame or not;
+---   check_unsaved: of unsaved.lua
 ---@return function begin(groups, i, last, key): returns the state object for the key of group i.
 ---   `last` is the group whose state the object holds
 ---@return function save(i): returns whether the object holds the state of group i now
@@ -332,7 +333,10 @@ function M.make(rt, shared, captured, how)
       local is_table = type(state.value) == "table"
       local is_same = is_table and rawequal(state.value, held)
       if trial.is_open ~= 0 and (is_spoilt() or not is_same and size >= LARGE) then go_back() end
-      if is_spoilt() then return false end
+      if is_spoilt() then
+         if how.check_unsaved then how.check_unsaved(g, state.value) end
+         return false
+      end
       put(g, i, is_same)
       return not changes and (is_tame or not is_table)
    end

@@ -33,7 +33,7 @@ return {
          options.check_function("update_state_by_key", f)
          local checked = options.check("update_state_by_key", OPTIONS, given)
          return migration.add("update_state_by_key", {
-            fn = f, keyed = true, emit = checked.emit, initial = checked.initial,
+            fn = f, keyed = true, emit = checked.emit, initial = checked.initial, gets_state = true,
             batch_scope = checked.emit == "all" and "whole" or nil,
          }, checked)
       end,

@@ -14,6 +14,7 @@ local summary = require "tidemill.analysis.summary"
 local time_order = require "tidemill.operators.state.time_order"
 local timed_joins = require "tidemill.operators.state.timed_joins"
 local traced = require "tidemill.api.stages.traced"
+local unsaved = require "tidemill.operators.state.unsaved"
 local waiting = require "tidemill.operators.state.waiting"
 
 local C, str, type = abi.C, abi.ffi.string, type
@@ -38,6 +39,8 @@ local function make_state(linker, node)
    made.begin, made.save, made.forget = state.make(linker.runtime, linker, captured or false, {
       is_frank = captured and known:commits(PROTOCOL), is_quiet = is_quiet,
       has_timers = node.has_timers, migration = migration.of(linker, node), outer = known:reach(),
+      check_unsaved = unsaved.make(linker.plan.operators[node.id].label, linker.value,
+         linker.runtime.state_of),
    })
    return made
 end
@@ -228,7 +231,7 @@ function methods.map_with_state(stream, f, given)
       fn = f, initial = checked.initial, timeout = checked.timeout,
       keyed = not emits and checked.gives == "pairs", gives_pairs = checked.gives == "pairs",
       emits = emits, has_timers = not is_by_clock and sets_timers(f, {}),
-      ends_with_timers = checked.order == "time", gets_key_first = true,
+      ends_with_timers = checked.order == "time", gets_key_first = true, gets_state = true,
       checks_order = not checked.order and stream.node.event ~= nil,
    }, stream.node, checked.order)
    return migration.add("map_with_state", node, checked)

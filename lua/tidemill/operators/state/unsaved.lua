@@ -1,0 +1,40 @@
+--- Warns when a call of map_with_state has changed the table of its state without update().
+local C = require("tidemill.abi").C
+local doubts = require "tidemill.api.doubts"
+local pack = require("tidemill.values.values").pack
+
+local M = {}
+
+local BYTES_PER_CALL = 1024 -- that are compared, on average; so a large state is only sampled
+
+local WARNING = "%s: its function changed the table from state:get() and did not call "
+   .. "state:update, so the change is lost; call state:update on that path, or change a mill.copy"
+
+--- Make the check for the calls that have read a table, and have not updated it.
+---@param label string of the operator
+---@param buffer ffi.cdata* for scratch
+---@param state_of fun(group: table): any
+---@return fun(group: table, value: table)
+function M.make(label, buffer, state_of)
+   local is_said, debt = false, 0
+
+   ---@return number? hash nil if the value cannot be stored
+   local function hash_of(value)
+      C.mill_buffer_clear(buffer)
+      if not pcall(pack, buffer, value) then return nil end
+      return (C.mill_hash(C.mill_buffer_data(buffer), C.mill_buffer_size(buffer)))
+   end
+
+   return function(group, value)
+      debt = debt - BYTES_PER_CALL
+      if is_said or debt > 0 then return end
+      local stored, hash = group.state, hash_of(value)
+      debt = stored.len
+      if hash == C.mill_hash(stored.ptr, stored.len) then return end
+      if hash == hash_of(state_of(group)) then return end -- equal tables may be stored differently
+      is_said = true
+      doubts.say(WARNING:format(label), WARNING:format(label))
+   end
+end
+
+return M
