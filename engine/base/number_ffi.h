@@ -108,7 +108,5 @@ void mill_sum_result_of_cell(const struct mill_cell *cell, struct mill_cell *res
 void mill_fraction_dropped(const char *place, const char *division);
 /* mill.msgpack.encode has rounded a long integer. */
 void mill_long_encoded(const char *text);
-/* type() has not called a large integer a number. */
-void mill_integer_mistyped(const char *place, const char *integer);
 /* An aggregate has left out a record, because a text of it is not a number. */
 void mill_number_unread(const char *label, const char *aggregate, const char *text, size_t size);

@@ -55,15 +55,6 @@ void mill_fraction_dropped(const char *place, const char *division)
                 place, division);
 }
 
-void mill_integer_mistyped(const char *place, const char *integer)
-{
-    OWNED char *topic = text_format("type %s", place);
-    doubts_note(topic,
-                "%s: type(%s) is \"cdata\", not \"number\", because the integer is beyond 2^53; "
-                "test for both, or require \"tidemill.v2\", where it is a \"number\"",
-                place, integer);
-}
-
 void mill_number_unread(const char *label, const char *aggregate, const char *text, size_t size)
 {
     OWNED char *topic = text_format("unread %s %s", label, aggregate);

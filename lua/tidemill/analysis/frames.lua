@@ -344,6 +344,7 @@ function Run:named_by(frame, ins)
 end
 
 on("MOV ISTC ISFC", function(_, site) pass(site.results, 1, site.operands) end)
+on("ISEQV ISNEV", function() end) -- identities.lua looks at the operands
 on("VARG", function(_, site, ins)
    pass(site.results, 1, { unpack(site.frame.arguments, ins.c + 1) })
 end)

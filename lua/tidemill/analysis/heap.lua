@@ -13,6 +13,8 @@ local MEMBERS_MAX = 1000 -- that are looked at in a captured table
 local SET_MAX = 16 -- objects; those of variables may be twice as many
 local INHERITANCE_MAX = 8 -- steps along __index
 
+local SCALARS = { number = true, string = true, boolean = true }
+
 --- The key of all members whose keys are computed.
 local ANY = {}
 M.ANY = ANY
@@ -35,6 +37,7 @@ M.ANY = ANY
 ---@field argument integer? it is this argument, or a part of it
 ---@field variable tidemill.Variable? it is the value of this variable, or a part of it
 ---@field may_be_table boolean? with a variable; a coroutine or an array of the FFI counts too
+---@field may_be_scalar boolean? with a variable
 ---@field is_side_table boolean?
 ---@field is_sample boolean? it is a member of a large table, or a part of one; it may be any value
 ---@field sampled tidemill.Set? the large tables that it is a member of
@@ -83,6 +86,7 @@ end
 function M.note(object, value)
    local is_table = type(value) == "table" and not rawequal(value, null)
    if is_table or type(value) == "function" then insert(object.values, value) end
+   object.may_be_scalar = object.may_be_scalar or SCALARS[type(value)]
    local can_change = is_table or library.is_resumable(value) or library.is_memory(value)
    if (can_change or value == nil) and not object.may_be_table then
       object.may_be_table, M.growth = true, M.growth + 1

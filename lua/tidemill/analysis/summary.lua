@@ -4,7 +4,9 @@ local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local commits = require "tidemill.analysis.commits"
 local effects = require "tidemill.analysis.effects"
+local fetched = require "tidemill.analysis.fetched"
 local flow = require "tidemill.analysis.flow"
+local identities = require "tidemill.analysis.identities"
 local lengths = require "tidemill.analysis.lengths"
 local library = require "tidemill.analysis.library"
 local set_of = require("tidemill.values.collections").set_of
@@ -78,6 +80,14 @@ function Summary:commits(protocol)
    if not info or info.isvararg or info.nparams < protocol.object then return false end
    return self:effects().is_complete and commits.always(self:effects().frames[1], protocol)
 end
+
+--- Its changes of lists in the fields of its arguments, which a view would lose.
+---@return tidemill.ListChange[]
+function Summary:list_changes() return fetched.changes(self:effects().frames) end
+
+--- Where it compares a captured table with an argument, a part of one, or what one has lent it.
+---@return {name: string, line: integer}[]
+function Summary:identity_tests() return identities.tests(self:effects().frames) end
 
 --- Whether a function itself assigns to a variable, or sets a member of a variable's own table.
 ---@param f function

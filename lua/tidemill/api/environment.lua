@@ -13,6 +13,7 @@ local script_text = require "tidemill.api.script_text"
 local spelling = require "tidemill.values.spelling"
 local tables = require "tidemill.api.tables"
 local traversal = require "tidemill.values.traversal"
+local types = require "tidemill.api.types"
 local utf8 = require("tidemill.api.text").utf8
 local is_view = require("tidemill.values.views").is_view
 local ffi, C = abi.ffi, abi.C
@@ -243,7 +244,7 @@ function M.make(spec, mill)
    env.coroutine = merged(coroutine)
    env.table = merged(table)
    env.table.insert, env.table.remove, env.table.sort = lists.insert, lists.remove, lists.sort
-   env.tonumber, env.type = arithmetic.tonumber, arithmetic.type
+   env.tonumber, env.type = arithmetic.tonumber, types.of
    env.string = make_string()
    env.utf8 = merged(utf8)
    env.math = make_math(spec.control)

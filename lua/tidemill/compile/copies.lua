@@ -4,7 +4,6 @@
 ---
 --- It knows members with constant names, assignments to computed names, tests, `type`, `emit`,
 --- table.insert at the end, and the script's local functions. All else lets a value escape.
-local arithmetic = require "tidemill.values.arithmetic"
 local bytecode = require "tidemill.analysis.bytecode"
 local collections = require "tidemill.values.collections"
 local dumps = require "tidemill.analysis.dumps"
@@ -12,6 +11,7 @@ local flow = require "tidemill.analysis.flow"
 local lists = require "tidemill.values.lists"
 local records = require "tidemill.values.records"
 local rewriting = require "tidemill.compile.rewriting"
+local types = require "tidemill.api.types"
 local usage = require "tidemill.compile.usage"
 
 local ANY, has, set_of = usage.ANY, usage.has, collections.set_of
@@ -123,7 +123,7 @@ local function captured(f, number)
    return is_immutable ~= false and value or nil, name, is_immutable
 end
 
-local function is_type(f) return rawequal(f, arithmetic.type) or rawequal(f, type) end
+local function is_type(f) return rawequal(f, types.of) or rawequal(f, type) end
 
 --- Whether a member is at its place in the library. A script may change its own tables and globals.
 local function is_of_library(t, name, value)

@@ -3,6 +3,7 @@
 ---
 --- `host` has pointers to the worker's structs, and functions of C (script/host_lua.c).
 local abi = require "tidemill.abi"
+local lost_lists = require "tidemill.compile.lost_lists"
 local summary = require "tidemill.analysis.summary"
 local values = require "tidemill.values.values"
 local codegen = require "tidemill.compile.codegen"
@@ -322,6 +323,7 @@ function M.link(plan, host)
       linked.segments[i] = needs_loop(plan, segment) and linker:compile(segment, false)
    end
    linked.watch = watch.make(plan, linker.summary_of)
+   lost_lists.watch(plan, linker)
    linker.summary_of = summary.of
    for i, stage in ipairs(plan.stages) do
       local make_call = stages.of(stage.node).make_call

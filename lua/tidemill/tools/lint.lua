@@ -24,13 +24,13 @@ local RULES = {
    functions.globals, functions.of_mill, captured.changes, functions.patterns, functions.orders,
    operators.fields, operators.unnamed, operators.reductions, operators.arrivals,
    operators.plain_tokens, operators.dead_ends, changes.doubts,
-   views.kept, views.in_states, literals.long_numbers, luacheck.findings,
+   views.kept, views.in_states, views.lists, literals.long_numbers, luacheck.findings,
 }
 
 -- What these find gives wrong rows, so v2 refuses it, like the findings of tools/mistakes.lua.
 local REFUSED = {
    functions.globals, captured.states, functions.orders, operators.reductions,
-   operators.plain_tokens, operators.dead_ends, views.kept, views.in_states,
+   operators.plain_tokens, operators.dead_ends, views.kept, views.in_states, views.lists,
    mistakes.find_wrong_fields,
 }
 
@@ -143,6 +143,7 @@ function M.find_refusals(spec, plan)
          { line = ("%s:%d"):format(one.path, one.line), lint_code = one.code })
    end
    note_doubts(script)
+   edition.find_type_tests(script)
    local kept = {}
    for _, finding in ipairs(own.findings) do
       if not finding.lint_code or stands(script, spec, finding) then kept[#kept + 1] = finding end

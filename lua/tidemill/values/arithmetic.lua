@@ -1,12 +1,11 @@
---- What scripts compute with numbers that are not Lua numbers: their `math`, `tonumber` and
---- `type`, and the warning about a division of 64-bit integers.
+--- What scripts compute with numbers that are not Lua numbers: their `math` and `tonumber`,
+--- and the warning about a division of 64-bit integers.
 ---
 --- For Lua numbers, each function ends without a tail call, so that a trace can begin in it. For a
 --- wrong argument it ends with one, so that the error names the script's line.
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
 local integers = require "tidemill.values.integers"
-local jutil = require "jit.util"
 local longs = require "tidemill.values.longs"
 local numbers = require "tidemill.values.numbers"
 require "tidemill.values.wholes" -- their operators
@@ -201,38 +200,6 @@ function M.tonumber(v, base)
    if integers.are_all_whole then return to_exact(v, base) end
    return to_near(v, base)
 end
-
-local looks_left = 1000 -- looking for a caller is slow
-
---- Whether a function seems to test for numbers, and not for large integers.
----@param f function
----@return boolean
-local function expects_only_numbers(f)
-   local has = {}
-   for i = 1, jutil.funcinfo(f).gcconsts or 0 do has[jutil.funck(f, -i)] = true end
-   return has.number and not has.cdata
-end
-
----@param v ffi.cdata*
-local function check_type_test(v)
-   local caller = debug.getinfo(3, "Slf")
-   looks_left = looks_left - 1
-   if caller and caller.source:sub(1, 1) == "@" and expects_only_numbers(caller.func) then
-      C.mill_integer_mistyped(("%s:%d"):format(caller.short_src, caller.currentline), tostring(v))
-   end
-end
-
---- type for scripts: a whole is a number. A trace knows the answer, so it costs nothing there.
----@param v any
----@return string
-function M.type(v)
-   local kind = type(v)
-   if kind ~= "cdata" or not (is_integer(v) or longs.is_one(v)) then return kind end
-   if integers.are_all_whole or is_whole(v) then return "number" end
-   if looks_left > 0 and (v > 2 ^ 53 or v < -2 ^ 53) then check_type_test(v) end
-   return kind
-end
-M.BUILT_IN[M.type] = type
 
 local is_fraction_said = false
 

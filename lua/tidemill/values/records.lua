@@ -42,9 +42,11 @@ function M.copy(v) return copy(v) end
 function M.plain(v) return spelling.plain(copy(v, false)) end
 
 local function check_fields(fields)
+   if is_view(fields) then return (views.to_table(fields, false)) end
    if type(fields) ~= "table" then
       error(("mill.with: the fields must be a table, not %s"):format(type(fields)), 3)
    end
+   return fields
 end
 
 local function set_fields(result, fields)
@@ -57,7 +59,7 @@ end
 --- A copy of a record with some fields set. A field that is set to mill.null is removed.
 function M.with(e, fields)
    check_record("with", e)
-   check_fields(fields)
+   fields = check_fields(fields)
    local result = copy(e)
    set_fields(result, fields)
    return result
@@ -82,7 +84,7 @@ end
 function M.partial_with(shape)
    return function(e, fields)
       check_record("with", e)
-      check_fields(fields)
+      fields = check_fields(fields)
       local result = copy_partly(e, shape)
       set_fields(result, fields)
       return result

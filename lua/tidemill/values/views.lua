@@ -134,12 +134,19 @@ local function read_list(text, size, generation, life, stamp, owner)
    return list
 end
 
+local list_hooks = {}
+
+--- Have a function called when a list is read from a field (compile/lost_lists.lua).
+---@param hooks table<string, function> by the field's name
+function M.watch_lists(hooks) list_hooks = hooks end
+
 --- The value of a cell that is neither a string nor a number.
 local function other_value(c, name, generation, life, stamp, owner)
    local kind = c.kind
    if kind == EMPTY then return nil end
    if kind == BOOLEAN then return c.len ~= 0 end
    if kind == RECORD or kind == LIST then
+      if kind == LIST and list_hooks[name] then list_hooks[name]() end
       local make = kind == RECORD and make_document or read_list
       return (make(c.ptr, c.len, generation, life, abs(stamp), owner))
    end

@@ -1,17 +1,25 @@
---- The lint rules for records that are kept after their call. Such a record is a view of bytes.
+--- The lint rules for records that are kept after their call, or changed. They are views of bytes.
 local bytecode = require "tidemill.analysis.bytecode"
 local captured = require "tidemill.tools.lint.captured"
 local fields = require "tidemill.compile.fields"
 local flow = require "tidemill.analysis.flow"
+local lost_lists = require "tidemill.compile.lost_lists"
+local operators = require "tidemill.api.operators"
 local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
+---@param source table|false|nil
+---@return boolean?
+local function gives_views(source)
+   local format = source and source.source and (source.options or {}).format
+   return format and format ~= "text"
+end
+
 --- Whether the function of an operator gets views.
 local function gets_views(node)
    local source = type(node.fn) == "function" and not node.gets_batches and fields.source_of(node)
-   local format = source and (source.options or {}).format
-   return format and format ~= "text"
+   return gives_views(source)
 end
 
 local function is_store(ins) return ins.op:find("^TSET") ~= nil end
@@ -35,6 +43,17 @@ function M.kept(script, report)
             report("T109", site.ins, "the record is kept, but it can be read only during this "
                .. "call; keep mill.copy of it")
          end
+      end
+   end
+end
+
+--- T119: a change of a list in a record that comes straight from a source.
+function M.lists(script, report)
+   for _, node in ipairs(script.job.nodes) do
+      local gets_records = node.input and (operators.of(node) or node.gets_key_first)
+      local f = gets_records and gives_views(fields.maker_of(node.input)) and node.fn
+      for _, change in ipairs(summary.of(f):list_changes()) do
+         report(lost_lists.CODE, change, lost_lists.text_of(change))
       end
    end
 end

@@ -1,8 +1,11 @@
 --- Finds functions that take a parameter for something else: the key for the value, or a list
 --- for what `==` could match. Lua then gives nil or false, and no error.
 local bytecode = require "tidemill.analysis.bytecode"
+local captured = require "tidemill.compile.captured"
 local field_names = require "tidemill.api.field_names"
+local fields = require "tidemill.compile.fields"
 local flow = require "tidemill.analysis.flow"
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
@@ -70,6 +73,19 @@ local function check_key_as_value(input, f, key, report)
    end
 end
 
+--- Whether an instruction tests the second parameter, and only that test leads to a default.
+---@param list table[]
+---@param test table
+---@return boolean
+local function has_default(list, test)
+   local is_test = test.op == "IST" or test.op == "ISTC" or test.op == "ISNEP" and test.d == 0
+   if not is_test or test.reads[1] ~= 1 then return false end
+   for _, ins in ipairs(list) do
+      if ins.goal == test.at + 2 then return false end
+   end
+   return list[test.at + 2].first == (test.first or 1)
+end
+
 --- A helper such as `split(text, separator)` gets the key for its optional parameter.
 ---@param f any that gets the value first
 ---@param report tidemill.ReportMistake
@@ -77,9 +93,8 @@ local function check_key_as_option(f, report)
    local name = bytecode.reach(f)[1] and debug.getlocal(f, 2)
    if not name or name:find("^ke?y?$") then return end
    local list = bytecode.instructions(f)
-   for at, ins in ipairs(list) do
-      local into = ins.op == "ISTC" and ins.a or ins.op == "IST" and 1
-      if into and ins.d == 1 and list[at + 2].first == into and not flow.writer(list, ins, 1) then
+   for _, ins in ipairs(list) do
+      if has_default(list, ins) and not flow.writer(list, ins, 1) then
          return report("T116", ("its function gets the key as %s, so its default is never used; "
             .. "write function(value) return f(value) end"):format(name))
       end
@@ -126,6 +141,28 @@ local function check_list_key(input, f, key, report)
    end
 end
 
+--- Whether a node's records have passed a stage since they were made.
+---@param node table
+---@return boolean
+local function gives_copies(node)
+   return node.stage ~= nil or node ~= fields.maker_of(node) and gives_copies(node.input)
+end
+
+--- A state, and whatever has passed a stage, is a copy.
+---@param node table
+---@param report tidemill.ReportMistake
+local function check_identities(node, report)
+   local gets_copies = node.gets_state or gives_copies(node.input)
+   for _, f in ipairs(gets_copies and captured.functions_of(node) or {}) do
+      local test = summary.of(f):identity_tests()[1]
+      if test then
+         return report("T117", ("line %d compares with a table of the variable %s, but states and "
+            .. "operators by key give copies, which never equal it; use a string in its place")
+            :format(test.line, test.name))
+      end
+   end
+end
+
 --- The functions of a node that get its records or pairs.
 ---@param node table
 ---@return function[]
@@ -144,6 +181,7 @@ end
 ---@param report tidemill.ReportMistake
 function M.check(node, report)
    local input = node.input
+   if input then check_identities(node, report) end
    if not (input and input.keyed) then return end
    local functions, key = M.functions_of(node)
    for _, f in ipairs(functions) do

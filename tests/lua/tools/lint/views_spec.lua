@@ -49,3 +49,12 @@ describe("T110", function()
       assert.equal("", with_state "state:update { last = e.time } return { of = user, is = e }")
    end)
 end)
+
+it("T119: a change of a list in a record of a source", function()
+   local v2, change = require "refusals", " table.insert(e.tags, 'a') return e end)"
+   v2.refuses("events:map(function(e)" .. change, "T119")
+   v2.refuses("keyed:map_with_state(function(_, e)" .. change, "T119")
+   v2.passes("events:map(function(e) e = mill.copy(e)" .. change)
+   v2.passes("events:map(mill.copy):map(function(e)" .. change)
+   v2.passes("keyed:map_with_state(function(_, _, s) local e = s:get()" .. change)
+end)

@@ -25,12 +25,14 @@ it("a key of several parts equals nothing", function()
 end)
 
 it("the key is not an optional parameter", function()
-   for _, body in ipairs { "return e.a .. (sep or ' ')", "sep = sep or ' ' return e.a .. sep" } do
+   for _, body in ipairs { "return e.a .. (sep or ' ')", "sep = sep or ' ' return e.a .. sep",
+      "if sep == nil then sep = ' ' end return e.a .. sep" } do
       local f = "function(e, sep) " .. body .. " end"
       v2.refuses("keyed:map_values(" .. f .. ")", "its default is never used")
       v2.refuses("keyed:flat_map_values(" .. f .. ")", "its default is never used")
       v2.passes("local f = " .. f .. " keyed:map_values(function(e) return f(e) end)")
    end
    v2.passes("keyed:map_values(function(e, is_big) if not is_big then return 0 end return e end)")
+   v2.passes("keyed:map_values(function(e, user) return e.n > 1 and user or 'other' end)")
    v2.passes("keyed:map_values(function(_, key) return key or 'none' end)")
 end)

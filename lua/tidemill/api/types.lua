@@ -1,0 +1,55 @@
+--- `type` for scripts. A whole is a number. In v2 a view is a table, as its copy is.
+local arithmetic = require "tidemill.values.arithmetic"
+local doubts = require "tidemill.api.doubts"
+local editions = require "tidemill.api.editions"
+local has_constant = require("tidemill.analysis.bytecode").has_constant
+local integers = require "tidemill.values.integers"
+local is_view = require("tidemill.values.views").is_view
+local longs = require "tidemill.values.longs"
+
+local type, is_integer, is_whole = type, integers.is_one, longs.is_whole
+
+local M = {}
+
+local WARNINGS = {
+   number = '%s: type(%s) is "cdata", not "number", because the integer is beyond 2^53; test for '
+      .. 'both, or require "tidemill.v2", where it is a "number"',
+   table = '%s: the type of %s is "cdata", not "table"; test for both, or require "tidemill.v2", '
+      .. 'where it is a "table"',
+}
+
+local looks_left = { number = 1000, table = 1000 } -- looking for a caller is slow
+
+--- Warn if the caller of `type` seems to test for a kind, and not for "cdata".
+---@param kind "number"|"table"
+---@param shown any
+local function check_test(kind, shown)
+   local caller = debug.getinfo(3, "Slf")
+   looks_left[kind] = looks_left[kind] - 1
+   if not caller or caller.source:sub(1, 1) ~= "@" then return end
+   if not has_constant(caller.func, kind) or has_constant(caller.func, "cdata") then return end
+   local place = ("%s:%d"):format(caller.short_src, caller.currentline)
+   doubts.say(kind .. " " .. place, WARNINGS[kind]:format(place, tostring(shown)))
+end
+
+---@return boolean
+local function is_v2() return editions.is_strict(editions.current()) end
+
+--- A trace knows the answer, so it costs nothing there.
+---@param v any
+---@return string
+function M.of(v)
+   local kind = type(v)
+   if kind ~= "cdata" then return kind end
+   if is_view(v) then
+      if is_v2() then return "table" end
+      if looks_left.table > 0 then check_test("table", "a record or a nested object") end
+   elseif is_integer(v) or longs.is_one(v) then
+      if integers.are_all_whole or is_whole(v) then return "number" end
+      if looks_left.number > 0 and (v > 2 ^ 53 or v < -2 ^ 53) then check_test("number", v) end
+   end
+   return kind
+end
+arithmetic.BUILT_IN[M.of] = type
+
+return M

@@ -1,0 +1,56 @@
+--- Warns of a change to a list of a view, which is lost. The analysis finds the change, and a
+--- worker sees whether the operator reads that field from a view.
+local captured = require "tidemill.compile.captured"
+local doubts = require "tidemill.api.doubts"
+local ignored = require "tidemill.compile.ignored"
+local lines = require("tidemill.values.collections").lines
+local views = require "tidemill.values.views"
+
+local M = {}
+
+M.CODE = "T119"
+
+---@param change tidemill.ListChange
+---@return string
+function M.text_of(change)
+   return ("this change of the list %q is lost, because each read of a record's field makes a new "
+      .. "list; begin the function with e = mill.copy(e)"):format(change.field)
+end
+
+---@param plan table
+---@param change tidemill.ListChange
+---@return boolean
+local function is_meant(plan, change)
+   for _, file in ipairs(plan.files or {}) do
+      if file.path == change.path then
+         return ignored.in_line(lines(file.text), M.CODE, change.line)
+      end
+   end
+   return false
+end
+
+---@param plan table
+---@param linker {control: table, summary_of: fun(f: any): tidemill.Summary}
+function M.watch(plan, linker)
+   local control, by_field, hooks = linker.control, {}, {}
+   for id, operator in ipairs(plan.operators) do
+      for _, f in ipairs(captured.functions_of(operator.node)) do
+         for _, change in ipairs(linker.summary_of(f):list_changes()) do
+            by_field[change.field] = by_field[change.field] or {}
+            if not is_meant(plan, change) then by_field[change.field][id] = change end
+         end
+      end
+   end
+   for field, changes in pairs(by_field) do
+      hooks[field] = function()
+         local change = changes[control.op]
+         if not change then return end
+         changes[control.op] = nil
+         local text = ("%s:%d: %s"):format(change.path, change.line, M.text_of(change))
+         doubts.say(text, text)
+      end
+   end
+   views.watch_lists(hooks)
+end
+
+return M
