@@ -468,6 +468,11 @@ def top(s, r):
                   **BATCH)
 
 
+def as_list(rows):
+    """The rows of a list that a transform returns have the time of the last one that it has read."""
+    return [row._replace(time=rows[-1].time) for row in rows]
+
+
 @rule("records", "pairs")
 def transform(s, r):
     f = a_test(r)
@@ -476,7 +481,8 @@ def transform(s, r):
         (f"function(rows) return rows:filter({test}) end",
          lambda rows, batch: [row for row in rows if f(row)]),
         ("function(rows) return rows:take(3) end" if s.kind == "records" else
-         "function(rows) return rows end", lambda rows, batch: rows[:3] if s.kind == "records" else rows),
+         "function(rows) return rows end",
+         lambda rows, batch: as_list(rows[:3]) if s.kind == "records" else rows),
         (f"function(rows) return rows:sort_by({s.function('x')}) end",
          lambda rows, batch: sorted(rows, key=row_num)),
     ][:None if s.order == "all" else 1])

@@ -99,12 +99,15 @@ class Runs:
             self.halves[0][name], self.halves[1][name] = lines[:cut], lines[cut:]
 
     def run(self, half, program, script):
-        for name, lines in self.halves[half].items():
+        self.run_on(self.halves[half], program, script, keep_open=half == 0)
+
+    def run_on(self, files, program, script, keep_open):
+        for name, lines in files.items():
             (self.folder / name).mkdir(exist_ok=True)
             with open(self.folder / name / "1.json", "a", encoding="utf-8") as file:
                 file.writelines(lines)
         (self.folder / "job.lua").write_text(script, "utf-8")
-        ended = running.start(program, self.folder, OPTIONS + ["--keep-open"] * (half == 0))
+        ended = running.start(program, self.folder, OPTIONS + ["--keep-open"] * keep_open)
         running.check_exit(ended.returncode, ended.stderr)
 
     def rows_of(self, first, second):
@@ -113,6 +116,9 @@ class Runs:
             self.folder.mkdir()
             with contextlib.closing(sqlite3.connect(self.folder / "looked_up.db")) as db:
                 graph_input.write_looked_up(db)
+            if ":alert" in first[1] and ":debezium" in first[1]:
+                # Only the release judges the input that waits at the first start, which may be half a snapshot.
+                self.run_on({"in": ['{"t": 100000}\n']}, *first, keep_open=True)
             self.run(0, *first)
             self.kept[first] = self.folder.rename(self.folder.with_name(f"first{len(self.kept)}"))
         shutil.copytree(self.kept[first], self.folder)
