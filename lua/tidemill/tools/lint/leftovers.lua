@@ -109,8 +109,8 @@ local function count_of(list, head)
    return input_in(list, head, head.a + 1) or input_in(list, head, head.a)
 end
 
---- Whether a loop stays within what a write has filled. A count that the function computes is
---- taken for that of the write.
+--- Whether a loop stays within what a write has filled. A count that is computed, or that
+--- another function has, is taken for that of the write.
 ---@param list table[]
 ---@param head table
 ---@param own table[] the list of the write
@@ -118,7 +118,7 @@ end
 ---@return boolean
 local function stays_within(list, head, own, write)
    local count = count_of(list, head)
-   if not count then return true end
+   if not count or list ~= own then return true end
    local filler = write.op == "TSETV" and origins(own, write, write.c)[1]
    local filled = filler and count_of(own, filler)
    return (filled == count or filled == count:gsub(" SUBVN%d+$", ""))

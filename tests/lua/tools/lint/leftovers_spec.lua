@@ -57,6 +57,8 @@ for _, body in ipairs {
    "wipe(t) local m = 1 t[m] = e.k if e.s then m = m + 1 t[m] = e.s end f(join(t))",
    FILL .. "for i = 2, e.n do f(t[i] - t[i - 1]) end", FILL .. "for i = 1, e.n - 1 do f(t[i]) end",
    FILL .. "for i = e.n, 1, -1 do f(t[i]) end", "wipe(t) t[THIRD] = e.v f(join(t))",
+   "local function fill(xs) for i = 1, #xs do t[i] = xs[i] end end \z
+      fill(e.xs) for i = 1, #e.xs do f(t[i]) end",
    "t[2] = nil for i = 1, e.n do t[i] = e.v end f(t[2])", "table.clear(cells) split(e) f(cells[3])",
    "local m = 0 for w in f(e) do m = m + 1 t[m] = w end f(table.concat(t, ',', 1, m))",
 } do
