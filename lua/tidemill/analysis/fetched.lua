@@ -3,10 +3,21 @@
 local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local flow = require "tidemill.analysis.flow"
+local ANY = require("tidemill.analysis.heap").ANY
 
 local M = {}
 
----@alias tidemill.ListChange {field: string, path: string, line: integer}
+---@class tidemill.ListChange
+---@field field string
+---@field path string
+---@field line integer
+---@field is_sure boolean the function has no use of its own for the change
+---@field is_ambiguous boolean it reads a field of that name from another argument too
+
+---@class tidemill.Fetch the read of a field
+---@field site tidemill.Site
+---@field holder tidemill.Object an argument, or a part of one
+---@field list tidemill.Object
 
 ---@param site tidemill.Site that has a change
 ---@return "sorts"|"writes"? how nil if it changes no element
@@ -43,24 +54,40 @@ local function keeps(reader)
       or op:find("^RET") ~= nil
 end
 
---- What a function does with the holder of a field, after a change.
----@param get tidemill.Site that reads the field
+--- Whether only the length is taken of what a site gives.
+---@param site tidemill.Site
+---@return boolean
+local function is_counted(site)
+   local readers = arguments.readers(site.frame.list, site.ins)
+   return #readers == 1 and readers[1].ins.op == "LEN"
+end
+
+--- What a function does with the holder after a change.
+---@param fetch tidemill.Fetch
 ---@param change tidemill.Instruction
----@return {returns: boolean?, looks: boolean?} `returns` it alone; `looks` at the field again, or
----   passes the holder on
-local function use_of_holder(get, change)
-   local holder, use = get.operands[1][1], {}
+---@return {passes: boolean?, reads: boolean?, counts: boolean?} the last two are about the field
+local function use_of_holder(fetch, change)
+   local get, use = fetch.site, {}
    for at in pairs(flow.reached(get.frame.list, change.at)) do
       local site = get.frame.sites[at]
-      -- In a loop's next round, only the argument itself is surely the same holder.
-      local is_same = at > change.at or at < change.at and holder.depth == 0
-      for _, set in ipairs(is_same and not flow.copies(site.ins) and site.operands or {}) do
-         if set[holder] and (site.ins.op ~= "TGETS" or site.ins.constant == get.ins.constant) then
-            use.looks, use.returns = true, use.returns or site.ins.op == "RET1"
+      for _, set in ipairs(at > change.at and site.operands or {}) do
+         if set[fetch.holder] and site.ins.op ~= "TGETS" then
+            use.passes = true
+         elseif set[fetch.holder] and site.ins.constant == get.ins.constant then
+            use[is_counted(site) and "counts" or "reads"] = true
          end
       end
    end
    return use
+end
+
+--- Whether a loop reads the field of the same holder anew, after a change.
+---@param fetch tidemill.Fetch
+---@param change tidemill.Instruction
+---@return boolean
+local function is_repeated(fetch, change)
+   local get = fetch.site
+   return fetch.holder.depth == 0 and flow.reached(get.frame.list, change.at)[get.ins.at] == true
 end
 
 --- Whether one of some instructions can run after a change, before the field is read anew.
@@ -83,66 +110,105 @@ local function has_result(ins)
 end
 
 --- Whether a change is made for the holder, and not only for the function's own use of the list.
----@param get tidemill.Site
+---@param fetch tidemill.Fetch
 ---@param site tidemill.Site
 ---@param how "sorts"|"writes"
----@param users tidemill.Instruction[] that take something out of the list
----@return boolean
-local function is_for_holder(get, site, how, users)
-   local use = use_of_holder(get, site.ins)
-   if how == "writes" and use.returns then return true end
-   if is_used_after(get, site, users) then return false end
-   return use.looks or site.change ~= nil and not has_result(site.ins)
+---@param is_used boolean the function uses the changed list
+---@return boolean?
+local function is_for_holder(fetch, site, how, is_used)
+   local use = use_of_holder(fetch, site.ins)
+   if use.reads or how == "writes" and (use.passes or use.counts) then return true end
+   if is_used then return false end
+   return use.passes or site.change and (not has_result(site.ins) or is_repeated(fetch, site.ins))
 end
 
----@param get tidemill.Site
----@param object tidemill.Object the list that it gives
----@return tidemill.Instruction? change
-local function find_change(get, object)
-   local changes, users = {}, {}
+---@param fetch tidemill.Fetch
+---@return {site: tidemill.Site, how: "sorts"|"writes"}[]? changes nil if the list is kept
+---@return tidemill.Instruction[] users that take something out of it
+local function uses_of(fetch)
+   local get, changes, users = fetch.site, {}, {}
    for _, reader in ipairs(arguments.readers(get.frame.list, get.ins)) do
-      if keeps(reader) then return nil end
+      if keeps(reader) then return nil, users end
       local site = get.frame.sites[reader.ins.at]
-      local how = change_of(site, object, {})
+      local how = change_of(site, fetch.list, {})
       if how then table.insert(changes, { site = site, how = how }) end
       local is_use = not how and not flow.copies(site.ins) or has_result(site.ins)
       if is_use then table.insert(users, site.ins) end
    end
+   return changes, users
+end
+
+---@param list tidemill.Object
+---@param changed table<tidemill.Object, true>
+---@return boolean
+local function has_changed_list(list, changed)
+   for key, element in pairs(list.members) do
+      if type(key) ~= "string" and element ~= list and changed[element] then return true end
+   end
+   return false
+end
+
+---@param fetch tidemill.Fetch
+---@param changed table<tidemill.Object, true>
+---@return tidemill.Instruction? change
+---@return boolean? is_sure
+local function find_change(fetch, changed)
+   local get, is_nested = fetch.site, has_changed_list(fetch.list, changed)
+   if not (is_nested or changed[fetch.list]) then return nil end
+   local changes, users = uses_of(fetch)
+   if not changes then return nil end
+   if is_nested then table.insert(changes, { site = get, how = "writes" }) end
    for _, change in ipairs(changes) do
-      if is_for_holder(get, change.site, change.how, users) then return change.site.ins end
+      local is_used = is_used_after(get, change.site, users)
+      if is_for_holder(fetch, change.site, change.how, is_used) then
+         return change.site.ins, change.site.change and not is_used and #get.operands[1] == 1
+      end
    end
    return nil
 end
 
---- The reads of fields of the arguments, and the objects that are changed.
----@param frames tidemill.Frame[]
----@return tidemill.Site[] gets
----@return table<tidemill.Object, true> changed
-local function gather(frames)
-   local gets, changed = {}, {}
-   for _, frame in ipairs(frames) do
-      for _, site in ipairs(frame.sites) do
-         local given = site.ins.op == "TGETS" and site.results[1] or {}
-         if #given == 1 and site.operands[1][1].argument then table.insert(gets, site) end
-         for _, target in ipairs((site.change or {}).targets or {}) do changed[target] = true end
-      end
+---@param fetches tidemill.Fetch[]
+---@param site tidemill.Site
+local function add_fetches(fetches, site)
+   for _, holder in ipairs(site.ins.op:find("^TGET[SV]") and site.operands[1] or {}) do
+      local key = site.ins.constant or holder.depth == 0 and ANY
+      local list = holder.argument and holder.members[key]
+      if list then table.insert(fetches, { site = site, holder = holder, list = list }) end
    end
-   return gets, changed
 end
 
---- A name that is read of two arguments is left out: one of them may be an accumulator.
+---@param frames tidemill.Frame[]
+---@return tidemill.Fetch[]
+---@return table<tidemill.Object, true> changed the objects whose elements are changed
+local function gather(frames)
+   local fetches, changed = {}, {}
+   for _, frame in ipairs(frames) do
+      for _, site in ipairs(frame.sites) do
+         add_fetches(fetches, site)
+         for _, target in ipairs(site.change and kind_of(site) and site.change.targets or {}) do
+            changed[target] = true
+         end
+      end
+   end
+   return fetches, changed
+end
+
+---@param fetch tidemill.Fetch
+---@return string
+local function field_of(fetch) return fetch.site.ins.constant or "[...]" end
+
 ---@param frames tidemill.Frame[]
 ---@return tidemill.ListChange[]
 function M.changes(frames)
-   local found, owners, gets, changed = {}, {}, gather(frames)
-   for _, get in ipairs(gets) do
-      local field, argument = get.ins.constant, get.results[1][1].argument
+   local found, owners, fetches, changed = {}, {}, gather(frames)
+   for _, fetch in ipairs(fetches) do
+      local field, argument = field_of(fetch), fetch.holder.argument
       owners[field] = (owners[field] or argument) == argument and argument or "several"
    end
-   for _, get in ipairs(gets) do
-      local field, object = get.ins.constant, get.results[1][1]
-      local ins = changed[object] and owners[field] ~= "several" and find_change(get, object)
-      if ins then table.insert(found, { field = field, path = ins.path, line = ins.line }) end
+   for _, fetch in ipairs(fetches) do
+      local ins, is_sure = find_change(fetch, changed)
+      found[#found + 1] = ins and { field = field_of(fetch), path = ins.path, line = ins.line,
+         is_sure = is_sure == true, is_ambiguous = owners[field_of(fetch)] == "several" }
    end
    return found
 end

@@ -2,6 +2,7 @@
 --- stored or shuffled, they are copies, and `==` is never true.
 local flow = require "tidemill.analysis.flow"
 local heap = require "tidemill.analysis.heap"
+local null = require("tidemill.values.marks").null
 
 local M = {}
 
@@ -14,6 +15,13 @@ local function add_parts(set, object)
    for _, member in pairs(object.members) do add_parts(set, member) end
 end
 
+---@param site tidemill.Site
+---@return boolean
+local function calls_argument(site)
+   local callee = site.ins.op:find("^CALL") and (site.operands[1] or {})[1]
+   return callee ~= nil and callee.argument ~= nil
+end
+
 --- The arguments, the results of their methods, such as state:get(), and the members of both.
 ---@param frames tidemill.Frame[]
 ---@return table<tidemill.Object, true>
@@ -22,8 +30,7 @@ local function find_given(frames)
    for _, set in ipairs(frames[1] and frames[1].arguments or {}) do add_parts(given, set[1]) end
    for _, frame in ipairs(frames) do
       for _, site in ipairs(frame.sites) do
-         local callee = site.made and site.ins.op:find("^CALL") and site.operands[1][1]
-         if callee and callee.argument then add_parts(given, site.made) end
+         if site.made and calls_argument(site) then add_parts(given, site.made) end
       end
    end
    return given
@@ -39,51 +46,119 @@ local function is_set_before(list, get)
    end)[get.at]
 end
 
---- Whether an operand of a comparison may be a given value.
+---@param objects tidemill.Set
+---@param given table<tidemill.Object, true>
+---@return boolean
+local function has_given(objects, given)
+   for _, object in ipairs(objects) do
+      if given[object] then return true end
+   end
+   return false
+end
+
+---@param set table<table, true>
+---@param objects tidemill.Set
+---@return table<table, true> set
+local function add_values(set, objects)
+   for _, object in ipairs(objects) do
+      for _, value in ipairs(object.values) do set[value] = true end
+   end
+   return set
+end
+
+--- The captured tables that the function puts into a table, returns, or passes to state:update.
+---@param frames tidemill.Frame[]
+---@param given table<tidemill.Object, true>
+---@return table<table, true>
+local function find_stored(frames, given)
+   local stored = {}
+   for _, frame in ipairs(frames) do
+      for _, site in ipairs(frame.sites) do
+         local n = site.ins.op:find("^TSET") and 2 or calls_argument(site) and 3
+            or site.ins.op == "RET1" and not frame.caller and 1
+         local objects = site.operands[n] or {}
+         if not has_given(objects, given) then add_values(stored, objects) end
+      end
+   end
+   return stored
+end
+
+--- Whether an operand may be a value that the function was given.
 ---@param site tidemill.Site
 ---@param n integer
 ---@param given table<tidemill.Object, true>
----@return table<table, true>? defaults if so, the tables that stand in for it: `state:get() or T`
-local function defaults_of(site, n, given)
-   local defaults, is_given, frame = {}, false, site.frame
-   for _, object in ipairs(site.operands[n]) do is_given = is_given or given[object] end
-   if not is_given then return nil end
-   for _, from in ipairs(flow.origins(frame.list, site.ins, site.ins.reads[n])) do
-      if is_set_before(frame.list, from) then return nil end
-      local results = from.at > 0 and frame.sites[from.at].results[1] or {}
-      for _, t in ipairs(#results == 1 and results[1].values or {}) do defaults[t] = true end
+---@return boolean
+local function may_be_given(site, n, given)
+   if not has_given(site.operands[n] or {}, given) then return false end
+   for _, from in ipairs(flow.origins(site.frame.list, site.ins, site.ins.reads[n])) do
+      if is_set_before(site.frame.list, from) then return false end
    end
-   return defaults
+   return true
 end
 
---- If all of some objects are captured tables, the name of one that is no default.
----@param objects tidemill.Set
----@param defaults table<table, true>
+--- Whether a value equals only itself, and is no class.
+---@param t any
+---@return boolean
+local function is_token(t)
+   return type(t) == "table" and not heap.metamethod(t, "__eq") and not rawget(t, "__index")
+end
+
+--- The name of a captured table that a given operand is compared with. One that only stands in for
+--- a missing value, as in `state:get() or EMPTY`, can be equal.
+---@param site tidemill.Site
+---@param n integer
+---@param stored table<table, true>
 ---@return string?
-local function table_among(objects, defaults)
-   local name
-   for _, object in ipairs(objects) do
+local function compared_with(site, n, stored)
+   local defaults, name = add_values({}, site.operands[n]), nil
+   for _, object in ipairs(site.operands[3 - n]) do
       if not object.variable or object.may_be_scalar or not object.values[1] then return nil end
       for _, t in ipairs(object.values) do
-         if type(t) ~= "table" or heap.metamethod(t, "__eq") then return nil end
-         if not defaults[t] then name = object.variable.name end
+         if not is_token(t) then return nil end
+         if stored[t] or not defaults[t] then name = object.variable.name end
       end
    end
    return name
 end
 
+--- The name of a captured table that a site looks into, if its keys are tables.
+---@param site tidemill.Site
+---@return string?
+local function looked_up_in(site)
+   local object = site.operands[1][1]
+   local t = object and object.variable and object.values[1]
+   if type(t) ~= "table" or next(t) == nil then return nil end
+   for key in next, t do
+      if type(key) ~= "table" or rawequal(key, null) then return nil end
+   end
+   return object.variable.name
+end
+
+---@param site tidemill.Site
+---@param given table<tidemill.Object, true>
+---@param stored table<table, true>
+---@return string? name
+local function tested_by(site, given, stored)
+   local op = site.ins.op
+   if op == "TGETV" then return may_be_given(site, 2, given) and looked_up_in(site) or nil end
+   for n = 1, (op == "ISEQV" or op == "ISNEV") and 2 or 0 do
+      local name = may_be_given(site, n, given) and compared_with(site, n, stored)
+      if name then return name end
+   end
+   return nil
+end
+
+--- After a test for "table", a helper is taken to compare only other values.
 ---@param frames tidemill.Frame[]
 ---@return {name: string, line: integer}[]
 function M.tests(frames)
    local found, given = {}, find_given(frames)
+   local stored = find_stored(frames, given)
    for _, frame in ipairs(frames) do
       for _, site in ipairs(frame.sites) do
-         local compares = site.ins.op == "ISEQV" or site.ins.op == "ISNEV"
-         for n = 1, compares and #site.operands or 0 do
-            local defaults = defaults_of(site, n, given)
-            local name = defaults and table_among(site.operands[3 - n], defaults)
-            if name then table.insert(found, { name = name, line = site.ins.line }) end
-         end
+         if frame.caller and site.ins.literal == "table" then break end
+         local name = tested_by(site, given, stored)
+         if name then table.insert(found, { name = name, line = site.ins.line }) end
       end
    end
    return found

@@ -290,4 +290,14 @@ function Summary:mentions(text)
    return is_dumped and code:find(text, 1, true) ~= nil
 end
 
+--- Whether it, or any function of the script that it can reach, may mention a text.
+---@param text string
+---@return boolean
+function Summary:may_reach_text(text)
+   for value in pairs(self:reach()) do
+      if library.is_of_script(value) and M.of(value):mentions(text) then return true end
+   end
+   return not self.reaches_all
+end
+
 return M

@@ -1,7 +1,7 @@
---- `type` for scripts. A whole is a number. In v2 a view is a table, as its copy is.
+--- `type` for scripts. A whole is a number. A view stays "cdata", by which scripts tell it from a
+--- list; a test for "table" alone gets a warning.
 local arithmetic = require "tidemill.values.arithmetic"
 local doubts = require "tidemill.api.doubts"
-local editions = require "tidemill.api.editions"
 local has_constant = require("tidemill.analysis.bytecode").has_constant
 local integers = require "tidemill.values.integers"
 local is_view = require("tidemill.values.views").is_view
@@ -14,8 +14,8 @@ local M = {}
 local WARNINGS = {
    number = '%s: type(%s) is "cdata", not "number", because the integer is beyond 2^53; test for '
       .. 'both, or require "tidemill.v2", where it is a "number"',
-   table = '%s: the type of %s is "cdata", not "table"; test for both, or require "tidemill.v2", '
-      .. 'where it is a "table"',
+   table = '%s: the type of %s is "cdata"; only lists and copies are a "table". Test for '
+      .. '"cdata" too in this function, or test a mill.copy',
 }
 
 local looks_left = { number = 1000, table = 1000 } -- looking for a caller is slow
@@ -32,9 +32,6 @@ local function check_test(kind, shown)
    doubts.say(kind .. " " .. place, WARNINGS[kind]:format(place, tostring(shown)))
 end
 
----@return boolean
-local function is_v2() return editions.is_strict(editions.current()) end
-
 --- A trace knows the answer, so it costs nothing there.
 ---@param v any
 ---@return string
@@ -42,7 +39,6 @@ function M.of(v)
    local kind = type(v)
    if kind ~= "cdata" then return kind end
    if is_view(v) then
-      if is_v2() then return "table" end
       if looks_left.table > 0 then check_test("table", "a record or a nested object") end
    elseif is_integer(v) or longs.is_one(v) then
       if integers.are_all_whole or is_whole(v) then return "number" end

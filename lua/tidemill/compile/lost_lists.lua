@@ -2,8 +2,7 @@
 --- worker sees whether the operator reads that field from a view.
 local captured = require "tidemill.compile.captured"
 local doubts = require "tidemill.api.doubts"
-local ignored = require "tidemill.compile.ignored"
-local lines = require("tidemill.values.collections").lines
+local ignored = require "tidemill.api.ignored"
 local views = require "tidemill.values.views"
 
 local M = {}
@@ -17,16 +16,15 @@ function M.text_of(change)
       .. "list; begin the function with e = mill.copy(e)"):format(change.field)
 end
 
+--- A field of two arguments may be changed in an accumulator, and read from a view. Only a function
+--- that combines values gets two views.
 ---@param plan table
+---@param combines boolean?
 ---@param change tidemill.ListChange
 ---@return boolean
-local function is_meant(plan, change)
-   for _, file in ipairs(plan.files or {}) do
-      if file.path == change.path then
-         return ignored.in_line(lines(file.text), M.CODE, change.line)
-      end
-   end
-   return false
+local function is_watched(plan, combines, change)
+   if change.is_ambiguous and not combines then return false end
+   return not ignored.in_file(plan.files, M.CODE, change.path, change.line)
 end
 
 ---@param plan table
@@ -35,9 +33,10 @@ function M.watch(plan, linker)
    local control, by_field, hooks = linker.control, {}, {}
    for id, operator in ipairs(plan.operators) do
       for _, f in ipairs(captured.functions_of(operator.node)) do
+         local combines = operator.node.combine and f == operator.node.fn
          for _, change in ipairs(linker.summary_of(f):list_changes()) do
             by_field[change.field] = by_field[change.field] or {}
-            if not is_meant(plan, change) then by_field[change.field][id] = change end
+            if is_watched(plan, combines, change) then by_field[change.field][id] = change end
          end
       end
    end
@@ -46,7 +45,8 @@ function M.watch(plan, linker)
          local change = changes[control.op]
          if not change then return end
          changes[control.op] = nil
-         local text = ("%s:%d: %s"):format(change.path, change.line, M.text_of(change))
+         local text = ("%s:%d: %s (if it is meant, add -- lint: ignore %s)"):format(change.path,
+            change.line, M.text_of(change), M.CODE)
          doubts.say(text, text)
       end
    end

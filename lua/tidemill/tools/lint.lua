@@ -8,7 +8,7 @@ local edition = require "tidemill.tools.lint.edition"
 local editions = require "tidemill.api.editions"
 local fields = require "tidemill.compile.fields"
 local functions = require "tidemill.tools.lint.functions"
-local ignored = require "tidemill.compile.ignored"
+local ignored = require "tidemill.api.ignored"
 local literals = require "tidemill.tools.lint.literals"
 local luacheck = require "tidemill.tools.lint.luacheck"
 local mistakes = require "tidemill.tools.mistakes"
@@ -143,7 +143,6 @@ function M.find_refusals(spec, plan)
          { line = ("%s:%d"):format(one.path, one.line), lint_code = one.code })
    end
    note_doubts(script)
-   edition.find_type_tests(script)
    local kept = {}
    for _, finding in ipairs(own.findings) do
       if not finding.lint_code or stands(script, spec, finding) then kept[#kept + 1] = finding end

@@ -42,7 +42,7 @@ function M.copy(v) return copy(v) end
 function M.plain(v) return spelling.plain(copy(v, false)) end
 
 local function check_fields(fields)
-   if is_view(fields) then return (views.to_table(fields, false)) end
+   if is_view(fields) then return (views.to_table(fields)) end
    if type(fields) ~= "table" then
       error(("mill.with: the fields must be a table, not %s"):format(type(fields)), 3)
    end

@@ -29,8 +29,12 @@ for is_lost, bodies in pairs {
       "for i = 1, #e.xs do e.xs[i] = 0 end return show(e)",
       "local xs = e.xs for i = 1, #xs do xs[i] = 0 end return show(e)",
       "for i = 1, 2 do local n = remove(e.xs) if i == 2 then return n end end",
+      "local xs = e.xs for i = 1, #xs do xs[i] = 2 * xs[i] end return show(e)",
+      "local xs = e.xs sort(xs) return xs[1] + e.xs[1]",
+      "local o = ({})[1] or tonumber('x') or e insert(o.xs, 4) return o",
    },
    [false] = {
+      "local r = {} local function least(xs) sort(xs) r.n = xs[1] end least(e.xs) return #e.xs",
       "local xs = e.xs sort(xs) return xs[1]", "return median(e.xs) + #e.xs", "return remove(e.xs)",
       "local xs = e.xs sort(xs) return remove(xs)", "local xs = e.xs sort(xs) return xs[#e.xs]",
       "local r = { xs = e.xs } insert(r.xs, 4) return r", "local n = remove(e.xs) return n + 1",
@@ -53,6 +57,15 @@ for is_lost, bodies in pairs {
 end
 
 it("an accumulator may have a field of the same name", function()
-   local function add(acc, e) table.insert(acc.xs, e.xs[1]) return acc end
-   assert.same({}, summary.of(add):list_changes())
+   local function add(acc, e) acc.xs[#acc.xs + 1] = e.xs[1] return acc end
+   assert.is_true(summary.of(add):list_changes()[1].is_ambiguous)
+end)
+
+it("a change that the function may use itself is not sure", function()
+   local function is_sure(body)
+      return summary.of(loadstring(HEAD .. body .. " end")()):list_changes()[1].is_sure
+   end
+   assert.is_true(is_sure "sort(e[e.name]) return e")
+   assert.is_false(is_sure "local xs = e.xs remove(xs) if xs[1] > 1 then return e end")
+   assert.is_false(is_sure "e.xs[1][2] = 0 return e")
 end)

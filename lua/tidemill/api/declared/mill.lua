@@ -10,11 +10,6 @@ local READS = "the name of a field, or a function; omit it to use the value itse
 return {
    summary = "The functions of `mill` for arguments, records and aggregates.",
    differences = {
-      type_of_records = {
-         of = "`type` of a record or a nested object",
-         v1 = 'it is `"cdata"`.', v2 = 'it is `"table"`, as for a copy.',
-         write = 'Test for `"table"` in place of `"cdata"`.',
-      },
       large_integers = {
          of = "A field or key beyond 2^53",
          v1 = "it computes as in C: `/` drops the fraction, and overflow wraps around. Beyond 64 "

@@ -1,14 +1,19 @@
 --- Warns when a call of map_with_state has changed the table of its state without update().
 local C = require("tidemill.abi").C
 local doubts = require "tidemill.api.doubts"
+local ignored = require "tidemill.api.ignored"
 local pack = require("tidemill.values.values").pack
 
 local M = {}
 
 local BYTES_PER_CALL = 1024 -- that are compared, on average; so a large state is only sampled
 
-local WARNING = "%s: its function changed the table from state:get() and did not call "
-   .. "state:update, so the change is lost; call state:update on that path, or change a mill.copy"
+local WARNING = "%s: its function changes the table from state:get() and does not call "
+   .. "state:update, so the change is lost; call state:update on that path, or change a mill.copy "
+   .. "(if it is meant, add -- lint: ignore T119 to the function's first line)"
+
+---@param label string
+local function warn(label) doubts.say(WARNING:format(label), WARNING:format(label)) end
 
 --- Make the check for the calls that have read a table, and have not updated it.
 ---@param label string of the operator
@@ -33,8 +38,29 @@ function M.make(label, buffer, state_of)
       if hash == C.mill_hash(stored.ptr, stored.len) then return end
       if hash == hash_of(state_of(group)) then return end -- equal tables may be stored differently
       is_said = true
-      doubts.say(WARNING:format(label), WARNING:format(label))
+      warn(label)
    end
+end
+
+--- Whether a function writes into tables, gets its state, and can reach no call of update().
+---@param known tidemill.Summary
+---@return boolean
+local function never_updates(known)
+   if not (known:effects().changes_tables and known:mentions("get")) then return false end
+   return not known:may_reach_text("update")
+end
+
+--- Like M.make, for an operator. A function that never updates has no state to compare with, so it
+--- gets the warning at once.
+---@param linker table
+---@param node table
+---@return (fun(group: table, value: table))? check nil if a comment says that the loss is meant
+function M.watch(linker, node)
+   local plan, info = linker.plan, debug.getinfo(node.fn, "S")
+   if ignored.in_file(plan.files, "T119", info.source:sub(2), info.linedefined) then return nil end
+   local label = plan.operators[node.id].label
+   if not node.initial and never_updates(linker.summary_of(node.fn)) then warn(label) end
+   return M.make(label, linker.value, linker.runtime.state_of)
 end
 
 return M

@@ -39,8 +39,7 @@ local function make_state(linker, node)
    made.begin, made.save, made.forget = state.make(linker.runtime, linker, captured or false, {
       is_frank = captured and known:commits(PROTOCOL), is_quiet = is_quiet,
       has_timers = node.has_timers, migration = migration.of(linker, node), outer = known:reach(),
-      check_unsaved = unsaved.make(linker.plan.operators[node.id].label, linker.value,
-         linker.runtime.state_of),
+      check_unsaved = unsaved.watch(linker, node),
    })
    return made
 end

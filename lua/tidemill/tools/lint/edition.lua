@@ -1,5 +1,4 @@
 --- The lint rule of `--edition 2`: the lines of a script that v2 would treat differently.
-local bytecode = require "tidemill.analysis.bytecode"
 local editions = require "tidemill.api.editions"
 local lineage = require "tidemill.compile.lineage"
 local readings = require "tidemill.compile.readings"
@@ -11,18 +10,6 @@ local M = {}
 function M.trace_keys(plan)
    local traced = lineage.new(plan)
    for _, stage in ipairs(plan.stages) do readings.of(traced, stage.node) end
-end
-
---- Add a finding for each function that may expect the `type` of a record to be "cdata".
----@param script table of tools/lint.lua
-function M.find_type_tests(script)
-   for _, f in ipairs(script.functions) do
-      if bytecode.has_constant(f, "cdata") then
-         local info = debug.getinfo(f, "S")
-         editions.follows("type_of_records",
-            { job = script.job, line = ("%s:%d"):format(info.short_src, info.linedefined) })
-      end
-   end
 end
 
 --- V201: another meaning. V202: a refusal.

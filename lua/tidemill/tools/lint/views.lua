@@ -53,7 +53,9 @@ function M.lists(script, report)
       local gets_records = node.input and (operators.of(node) or node.gets_key_first)
       local f = gets_records and gives_views(fields.maker_of(node.input)) and node.fn
       for _, change in ipairs(summary.of(f):list_changes()) do
-         report(lost_lists.CODE, change, lost_lists.text_of(change))
+         if change.is_sure or not script.is_strict then
+            report(lost_lists.CODE, change, lost_lists.text_of(change))
+         end
       end
    end
 end

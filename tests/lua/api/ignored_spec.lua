@@ -1,4 +1,4 @@
-local ignored = require "tidemill.compile.ignored"
+local ignored = require "tidemill.api.ignored"
 
 local MEANT, USE = " -- lint: ignore T101 T103\n", " return function() return a end"
 

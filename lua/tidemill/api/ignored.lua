@@ -19,6 +19,19 @@ function M.in_line(lines, code, number)
    return false
 end
 
+--- Like M.in_line, for a line of one of some files.
+---@param files {path: string, text: string}[]?
+---@param code string
+---@param path string
+---@param number integer
+---@return boolean
+function M.in_file(files, code, path, number)
+   for _, file in ipairs(files or {}) do
+      if file.path == path then return M.in_line(collections.lines(file.text), code, number) end
+   end
+   return false
+end
+
 --- Make a test of whether the `local` of a captured variable has a comment for the code.
 ---@param files {path: string, text: string}[]
 ---@param code string
