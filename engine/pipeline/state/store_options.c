@@ -191,7 +191,7 @@ rocksdb_options_t *store_parts_options(rocksdb_cache_t *cache)
     return o;
 }
 
-/* The change log waits in level 0 until it is removed. On the last level, RocksDB would write all
+/* A small change log waits in level 0 until it is removed. On the last level, RocksDB writes all
  * of it again in each catch-up, when the ingestion releases its snapshot (store_ingest.h). */
 rocksdb_options_t *store_redo_options(rocksdb_cache_t *cache)
 {

@@ -18,31 +18,40 @@ local WARNINGS = {
       .. '"cdata" too in this function, or test a mill.copy',
 }
 
-local looks_left = { number = 1000, table = 1000 } -- looking for a caller is slow
+local LOOKS = 1009 -- a prime, so that a loop's calls take turns
+local calls = { number = 0, table = 0 }
+
+--- Looking for a caller is slow, so after the first calls only a sample does it.
+---@param kind "number"|"table"
+---@return boolean
+local function is_due(kind)
+   local count = calls[kind] + 1
+   calls[kind] = count
+   return count < LOOKS or count % LOOKS == 0
+end
 
 --- Warn if the caller of `type` seems to test for a kind, and not for "cdata".
 ---@param kind "number"|"table"
 ---@param shown any
 local function check_test(kind, shown)
    local caller = debug.getinfo(3, "Slf")
-   looks_left[kind] = looks_left[kind] - 1
    if not caller or caller.source:sub(1, 1) ~= "@" then return end
    if not has_constant(caller.func, kind) or has_constant(caller.func, "cdata") then return end
    local place = ("%s:%d"):format(caller.short_src, caller.currentline)
    doubts.say(kind .. " " .. place, WARNINGS[kind]:format(place, tostring(shown)))
 end
 
---- A trace knows the answer, so it costs nothing there.
+--- For the values of Lua a trace knows the answer, so it costs nothing there.
 ---@param v any
 ---@return string
 function M.of(v)
    local kind = type(v)
    if kind ~= "cdata" then return kind end
    if is_view(v) then
-      if looks_left.table > 0 then check_test("table", "a record or a nested object") end
+      if is_due("table") then check_test("table", "a record or a nested object") end
    elseif is_integer(v) or longs.is_one(v) then
       if integers.are_all_whole or is_whole(v) then return "number" end
-      if looks_left.number > 0 and (v > 2 ^ 53 or v < -2 ^ 53) then check_test("number", v) end
+      if (v > 2 ^ 53 or v < -2 ^ 53) and is_due("number") then check_test("number", v) end
    end
    return kind
 end
