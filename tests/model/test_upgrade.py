@@ -117,7 +117,7 @@ class Runs:
             with contextlib.closing(sqlite3.connect(self.folder / "looked_up.db")) as db:
                 graph_input.write_looked_up(db)
             if ":alert" in first[1] and ":debezium" in first[1]:
-                # Only the release judges the input that waits at the first start, which may be half a snapshot.
+                # Only the release judges the input of the first start, which may be half a snapshot.
                 self.run_on({"in": ['{"t": 100000}\n']}, *first, keep_open=True)
             self.run(0, *first)
             self.kept[first] = self.folder.rename(self.folder.with_name(f"first{len(self.kept)}"))
