@@ -3,20 +3,21 @@
 local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local flow = require "tidemill.analysis.flow"
+local given = require "tidemill.analysis.given"
 local ANY = require("tidemill.analysis.heap").ANY
 
 local M = {}
 
 ---@class tidemill.ListChange
----@field field string
+---@field field string? nil if its name is computed
+---@field argument integer that has the list, or has lent what has it
 ---@field path string
 ---@field line integer
 ---@field is_sure boolean the function has no use of its own for the change
----@field is_ambiguous boolean it reads a field of that name from another argument too
 
 ---@class tidemill.Fetch the read of a field
 ---@field site tidemill.Site
----@field holder tidemill.Object an argument, or a part of one
+---@field holder tidemill.Object that the function was given
 ---@field list tidemill.Object
 
 ---@param site tidemill.Site that has a change
@@ -81,7 +82,7 @@ local function use_of_holder(fetch, change)
    return use
 end
 
---- Whether a loop reads the field of the same holder anew, after a change.
+--- Whether a loop reads the field of the same holder again, after a change.
 ---@param fetch tidemill.Fetch
 ---@param change tidemill.Instruction
 ---@return boolean
@@ -90,7 +91,7 @@ local function is_repeated(fetch, change)
    return fetch.holder.depth == 0 and flow.reached(get.frame.list, change.at)[get.ins.at] == true
 end
 
---- Whether one of some instructions can run after a change, before the field is read anew.
+--- Whether one of some instructions can run after a change, before the field is read again.
 ---@param get tidemill.Site
 ---@param site tidemill.Site of the change; a helper may use the list after its own change
 ---@param users tidemill.Instruction[]
@@ -167,24 +168,39 @@ local function find_change(fetch, changed)
    return nil
 end
 
+--- Whether the key of a read may be a name, and not a position in a list.
+---@param site tidemill.Site
+---@return boolean
+local function may_be_name(site)
+   local list = site.frame.list
+   for _, from in ipairs(flow.origins(list, site.ins, site.ins.c)) do
+      local is_number = from.op == "LEN" or from.op:find("VN$")
+      if not (is_number or flow.gives_position(list, from, site.ins.c)) then return true end
+   end
+   return false
+end
+
 ---@param fetches tidemill.Fetch[]
 ---@param site tidemill.Site
-local function add_fetches(fetches, site)
+---@param argument_of table<tidemill.Object, integer>
+local function add_fetches(fetches, site, argument_of)
    for _, holder in ipairs(site.ins.op:find("^TGET[SV]") and site.operands[1] or {}) do
-      local key = site.ins.constant or holder.depth == 0 and ANY
-      local list = holder.argument and holder.members[key]
-      if list then table.insert(fetches, { site = site, holder = holder, list = list }) end
+      local list = argument_of[holder] and holder.members[site.ins.constant or ANY]
+      if list and (site.ins.constant or may_be_name(site)) then
+         table.insert(fetches, { site = site, holder = holder, list = list })
+      end
    end
 end
 
 ---@param frames tidemill.Frame[]
+---@param argument_of table<tidemill.Object, integer>
 ---@return tidemill.Fetch[]
 ---@return table<tidemill.Object, true> changed the objects whose elements are changed
-local function gather(frames)
+local function gather(frames, argument_of)
    local fetches, changed = {}, {}
    for _, frame in ipairs(frames) do
       for _, site in ipairs(frame.sites) do
-         add_fetches(fetches, site)
+         add_fetches(fetches, site, argument_of)
          for _, target in ipairs(site.change and kind_of(site) and site.change.targets or {}) do
             changed[target] = true
          end
@@ -193,22 +209,16 @@ local function gather(frames)
    return fetches, changed
 end
 
----@param fetch tidemill.Fetch
----@return string
-local function field_of(fetch) return fetch.site.ins.constant or "[...]" end
-
 ---@param frames tidemill.Frame[]
 ---@return tidemill.ListChange[]
 function M.changes(frames)
-   local found, owners, fetches, changed = {}, {}, gather(frames)
+   local argument_of = given.objects(frames)
+   local found, fetches, changed = {}, gather(frames, argument_of)
    for _, fetch in ipairs(fetches) do
-      local field, argument = field_of(fetch), fetch.holder.argument
-      owners[field] = (owners[field] or argument) == argument and argument or "several"
-   end
-   for _, fetch in ipairs(fetches) do
-      local ins, is_sure = find_change(fetch, changed)
-      found[#found + 1] = ins and { field = field_of(fetch), path = ins.path, line = ins.line,
-         is_sure = is_sure == true, is_ambiguous = owners[field_of(fetch)] == "several" }
+      local field, ins, is_sure = fetch.site.ins.constant, find_change(fetch, changed)
+      local may_be_element = not field and fetch.holder.depth > 0
+      found[#found + 1] = ins and { field = field, argument = argument_of[fetch.holder],
+         path = ins.path, line = ins.line, is_sure = is_sure == true and not may_be_element }
    end
    return found
 end

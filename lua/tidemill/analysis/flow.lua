@@ -182,4 +182,19 @@ function M.is_assigned(list, register)
    return false
 end
 
+--- Whether an instruction gives a register the index of a loop, or a count that each call begins.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@param register integer
+---@return boolean
+function M.gives_position(list, ins, register)
+   if ins.op == "KSHORT" or ins.op:find("FORI$") then return true end
+   if ins.a ~= register then return false end
+   if ins.op == "ADDVN" then
+      return ins.b == register and (M.origin(list, ins, register) or ins).op == "KSHORT"
+   end
+   local call = ins.op == "ITERC" and M.origins(list, ins, register - 3)[1] or ins
+   return call ~= ins and (M.writer(list, call, call.a) or call).constant == "ipairs"
+end
+
 return M

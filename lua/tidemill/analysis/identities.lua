@@ -1,40 +1,12 @@
 --- Finds where a function compares a captured table with a value from its arguments. If those were
 --- stored or shuffled, they are copies, and `==` is never true.
+local called_argument = require("tidemill.analysis.given").called_argument
+local find_given = require("tidemill.analysis.given").objects
 local flow = require "tidemill.analysis.flow"
 local heap = require "tidemill.analysis.heap"
 local null = require("tidemill.values.marks").null
 
 local M = {}
-
---- Add an object and its members to a set.
----@param set table<tidemill.Object, true>
----@param object tidemill.Object
-local function add_parts(set, object)
-   if set[object] then return end
-   set[object] = true
-   for _, member in pairs(object.members) do add_parts(set, member) end
-end
-
----@param site tidemill.Site
----@return boolean
-local function calls_argument(site)
-   local callee = site.ins.op:find("^CALL") and (site.operands[1] or {})[1]
-   return callee ~= nil and callee.argument ~= nil
-end
-
---- The arguments, the results of their methods, such as state:get(), and the members of both.
----@param frames tidemill.Frame[]
----@return table<tidemill.Object, true>
-local function find_given(frames)
-   local given = {}
-   for _, set in ipairs(frames[1] and frames[1].arguments or {}) do add_parts(given, set[1]) end
-   for _, frame in ipairs(frames) do
-      for _, site in ipairs(frame.sites) do
-         if site.made and calls_argument(site) then add_parts(given, site.made) end
-      end
-   end
-   return given
-end
 
 --- Whether each path to the read of a field has set a field of that name.
 ---@param list tidemill.Instruction[]
@@ -47,7 +19,7 @@ local function is_set_before(list, get)
 end
 
 ---@param objects tidemill.Set
----@param given table<tidemill.Object, true>
+---@param given table<tidemill.Object, integer>
 ---@return boolean
 local function has_given(objects, given)
    for _, object in ipairs(objects) do
@@ -68,13 +40,13 @@ end
 
 --- The captured tables that the function puts into a table, returns, or passes to state:update.
 ---@param frames tidemill.Frame[]
----@param given table<tidemill.Object, true>
+---@param given table<tidemill.Object, integer>
 ---@return table<table, true>
 local function find_stored(frames, given)
    local stored = {}
    for _, frame in ipairs(frames) do
       for _, site in ipairs(frame.sites) do
-         local n = site.ins.op:find("^TSET") and 2 or calls_argument(site) and 3
+         local n = site.ins.op:find("^TSET") and 2 or called_argument(site) and 3
             or site.ins.op == "RET1" and not frame.caller and 1
          local objects = site.operands[n] or {}
          if not has_given(objects, given) then add_values(stored, objects) end
@@ -86,7 +58,7 @@ end
 --- Whether an operand may be a value that the function was given.
 ---@param site tidemill.Site
 ---@param n integer
----@param given table<tidemill.Object, true>
+---@param given table<tidemill.Object, integer>
 ---@return boolean
 local function may_be_given(site, n, given)
    if not has_given(site.operands[n] or {}, given) then return false end
@@ -135,7 +107,7 @@ local function looked_up_in(site)
 end
 
 ---@param site tidemill.Site
----@param given table<tidemill.Object, true>
+---@param given table<tidemill.Object, integer>
 ---@param stored table<table, true>
 ---@return string? name
 local function tested_by(site, given, stored)

@@ -9,48 +9,86 @@ local M = {}
 
 M.CODE = "T119"
 
----@param change tidemill.ListChange
+local IN_RECORD = "each read of a record's field makes a new list; begin the function with "
+   .. "e = mill.copy(e)"
+local IN_STATE = "the state is a record, and each read of its field makes a new list; change and "
+   .. "store mill.copy of the state"
+
+---@param field string?
+---@param is_in_state boolean?
 ---@return string
-function M.text_of(change)
-   return ("this change of the list %q is lost, because each read of a record's field makes a new "
-      .. "list; begin the function with e = mill.copy(e)"):format(change.field)
+function M.text_of(field, is_in_state)
+   return ("this change of the list %q is lost, because %s"):format(field or "[...]",
+      is_in_state and IN_STATE or IN_RECORD)
 end
 
---- A field of two arguments may be changed in an accumulator, and read from a view. Only a function
---- that combines values gets two views.
----@param plan table
----@param combines boolean?
----@param change tidemill.ListChange
+--- Whether an argument of one of a node's functions is its state, or an accumulator.
+---@param node table
+---@param f function
+---@param argument integer
 ---@return boolean
-local function is_watched(plan, combines, change)
-   if change.is_ambiguous and not combines then return false end
-   return not ignored.in_file(plan.files, M.CODE, change.path, change.line)
+function M.is_state(node, f, argument)
+   local acc = node.acc or {}
+   if f == acc.add then return argument == 1 end
+   return f == acc.merge or f == acc.result or f == node.fn and argument == node.state_argument
 end
 
 ---@param plan table
----@param linker {control: table, summary_of: fun(f: any): tidemill.Summary}
-function M.watch(plan, linker)
-   local control, by_field, hooks = linker.control, {}, {}
-   for id, operator in ipairs(plan.operators) do
-      for _, f in ipairs(captured.functions_of(operator.node)) do
-         local combines = operator.node.combine and f == operator.node.fn
-         for _, change in ipairs(linker.summary_of(f):list_changes()) do
-            by_field[change.field] = by_field[change.field] or {}
-            if is_watched(plan, combines, change) then by_field[change.field][id] = change end
+---@param node table
+---@param summary_of fun(f: any): tidemill.Summary
+---@return tidemill.ListChange[] in_records
+---@return tidemill.ListChange[] in_states
+local function changes_of(plan, node, summary_of)
+   local in_records, in_states = {}, {}
+   for _, f in ipairs(captured.functions_of(node)) do
+      for _, change in ipairs(summary_of(f):list_changes()) do
+         if not ignored.in_file(plan.files, M.CODE, change.path, change.line) then
+            table.insert(M.is_state(node, f, change.argument) and in_states or in_records, change)
          end
       end
    end
-   for field, changes in pairs(by_field) do
-      hooks[field] = function()
-         local change = changes[control.op]
-         if not change then return end
-         changes[control.op] = nil
-         local text = ("%s:%d: %s (if it is meant, add -- lint: ignore %s)"):format(change.path,
-            change.line, M.text_of(change), M.CODE)
-         doubts.say(text, text)
+   return in_records, in_states
+end
+
+local ANY_FIELD = {}
+
+--- Most states are tables, so a change of a state counts only once a state has been a view.
+---@param plan table
+---@param linker {control: table, summary_of: fun(f: any): tidemill.Summary}
+function M.watch(plan, linker)
+   local control, watched, waiting = linker.control, {}, {} -- by operator
+   local function add(id, changes, is_in_state)
+      for _, change in ipairs(changes) do
+         watched[id] = watched[id] or {}
+         watched[id][change.field or ANY_FIELD] = { change = change, is_in_state = is_in_state }
       end
    end
-   views.watch_lists(hooks)
+   local function warn(by_field, key, field)
+      local change, is_in_state = by_field[key].change, by_field[key].is_in_state
+      by_field[key] = nil
+      local text = ("%s:%d: %s (if it is meant, add -- lint: ignore %s)"):format(change.path,
+         change.line, M.text_of(field, is_in_state), M.CODE)
+      doubts.say(text, text)
+   end
+   local hooks = {}
+   function hooks.list(field)
+      local by_field = watched[control.op]
+      if not by_field then return end
+      if by_field[field] then warn(by_field, field, field) end
+      if by_field[ANY_FIELD] then warn(by_field, ANY_FIELD, field) end
+   end
+   function hooks.state()
+      local id = control.op
+      if not waiting[id] then return end
+      add(id, waiting[id], true)
+      waiting[id] = nil
+   end
+   for id, operator in ipairs(plan.operators) do
+      local in_records, in_states = changes_of(plan, operator.node, linker.summary_of)
+      add(id, in_records, false)
+      waiting[id] = in_states[1] and in_states
+   end
+   views.watch((next(watched) or next(waiting)) and hooks or {})
 end
 
 return M

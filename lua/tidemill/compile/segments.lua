@@ -35,6 +35,7 @@ local runtime = {
    str = ffi.string,
    copy = values.copy,
    null = null,
+   note_state = views.note_state,
    rawequal = rawequal,
 }
 
@@ -310,7 +311,6 @@ local function needs_loop(plan, segment) return plan.story or not segment.native
 ---   variant       as Linker:variant
 ---   forget_table, forget_words, forget_lists   functions(number) that free memory
 function M.link(plan, host)
-   if plan.is_tested then rules.watch(plan) end
    spelling.set_nulls(plan.options.nulls)
    inner_loops.watch()
    set_meanings(plan, host)
@@ -318,12 +318,13 @@ function M.link(plan, host)
    local linker = new_linker(plan, host)
    set_migrations(linker)
    tables.bind(host.sides, host.side_count)
+   lost_lists.watch(plan, linker)
+   if plan.is_tested then rules.watch(plan) end
    local linked = { plan = plan, segments = {}, seals = {}, calls = {} }
    for i, segment in ipairs(plan.segments) do
       linked.segments[i] = needs_loop(plan, segment) and linker:compile(segment, false)
    end
    linked.watch = watch.make(plan, linker.summary_of)
-   lost_lists.watch(plan, linker)
    linker.summary_of = summary.of
    for i, stage in ipairs(plan.stages) do
       local make_call = stages.of(stage.node).make_call

@@ -134,11 +134,18 @@ local function read_list(text, size, generation, life, stamp, owner)
    return list
 end
 
-local list_hooks = {}
+local hooks = {}
 
---- Have a function called when a list is read from a field (compile/lost_lists.lua).
----@param hooks table<string, function> by the field's name
-function M.watch_lists(hooks) list_hooks = hooks end
+--- Have functions called when a list is read from a field, and when a state is a view
+--- (compile/lost_lists.lua).
+---@param given {list: fun(field: string)?, state: function?}
+function M.watch(given) hooks = given end
+
+--- Note a state or an accumulator that a script's function gets.
+---@param state any
+function M.note_state(state)
+   if is_view(state) and hooks.state then hooks.state() end
+end
 
 --- The value of a cell that is neither a string nor a number.
 local function other_value(c, name, generation, life, stamp, owner)
@@ -146,7 +153,7 @@ local function other_value(c, name, generation, life, stamp, owner)
    if kind == EMPTY then return nil end
    if kind == BOOLEAN then return c.len ~= 0 end
    if kind == RECORD or kind == LIST then
-      if kind == LIST and list_hooks[name] then list_hooks[name]() end
+      if kind == LIST and hooks.list then hooks.list(name) end
       local make = kind == RECORD and make_document or read_list
       return (make(c.ptr, c.len, generation, life, abs(stamp), owner))
    end

@@ -58,7 +58,7 @@ end
 
 it("an accumulator may have a field of the same name", function()
    local function add(acc, e) acc.xs[#acc.xs + 1] = e.xs[1] return acc end
-   assert.is_true(summary.of(add):list_changes()[1].is_ambiguous)
+   assert.equal(1, summary.of(add):list_changes()[1].argument)
 end)
 
 it("a change that the function may use itself is not sure", function()

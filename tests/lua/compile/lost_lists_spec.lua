@@ -6,7 +6,7 @@ local views = require "tidemill.values.views"
 
 it("warns once, and only when the operator with the change reads the list", function()
    local say, control = stub(doubts, "say"), { op = 1 }
-   finally(function() say:revert() views.watch_lists {} end)
+   finally(function() say:revert() views.watch {} end)
    local function changes(e) e.xs[1] = 0 end
    lost_lists.watch({ operators = { { node = {} }, { node = { fn = changes } } } },
       { control = control, summary_of = summary.of })

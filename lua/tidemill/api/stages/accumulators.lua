@@ -220,6 +220,8 @@ local function of(w, node, name)
    return w:made(("acc%d_%s"):format(node.id, name), node, M.make, name)
 end
 
+local function note(w, node, name) return node.acc and groups.note_state(w, name) or "" end
+
 --- Add the value in hand to the accumulator in slot s, number q.
 function M.add(w, t, node)
    local add = of(w, node, "add")
@@ -234,6 +236,7 @@ function M.add(w, t, node)
       w:add("else a = %s(%s) end do", of(w, node, "init"), w.key)
    end
    w:unmark("a")
+   w:add(note(w, node, "a"))
    w:add("b = %s(a, %s, %s%s)", add, w.value, w.key, where)
    w:add("if b == nil then b = a end end")
    w:add("if s.kind == 1 and type(b) == 'number' then s.num = b")
@@ -248,7 +251,8 @@ end
 --- Merge the accumulators of a group into v.
 function M.merge(w, node)
    local merge = of(w, node, "merge")
-   groups.fold_others(w, node, ("b = %s(v, b) if b ~= nil then v = b end"):format(merge))
+   groups.fold_others(w, node, ("%s %s b = %s(v, b) if b ~= nil then v = b end")
+      :format(note(w, node, "v"), note(w, node, "b"), merge))
 end
 
 --- Make the result of the accumulator v.
@@ -256,6 +260,7 @@ function M.finish(w, node)
    if node.acc and not node.acc.result then return end
    local window = w.window and ", " .. w:window_table() or ""
    w:constant("bad_reduce", groups.bad_result)
+   w:add(note(w, node, "v"))
    w:add("v = %s(v, k%s) if v == nil then bad_reduce() end", of(w, node, "result"), window)
    w:unmark("v")
 end

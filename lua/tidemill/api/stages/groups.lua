@@ -58,4 +58,12 @@ end
 
 M.bad_result = bad_result
 
+--- Code that must run before a script's function gets a state or an accumulator.
+---@param w table
+---@param name string of the variable
+---@return string
+function M.note_state(w, name)
+   return ("%s(%s)"):format(w:upvalue("note_state", { kind = "runtime" }), name)
+end
+
 return M

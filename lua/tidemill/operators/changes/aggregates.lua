@@ -174,6 +174,7 @@ local function write_bucket(w, node)
    if node.acc then
       w:add("local v = %s(k)", w:constant("init" .. node.id, node.acc.init))
       w:add("for p = g.first, g.first + g.count - 1 do")
+      w:add(groups.note_state(w, "v"))
       w:add("local b = %s(v, value_of(cells[p]), k)", w:constant("fold" .. node.id, node.acc.add))
       w:add("if b ~= nil then v = b end end")
    else

@@ -8,6 +8,7 @@ local abi = require "tidemill.abi"
 local marks = require "tidemill.values.marks"
 local marshal = require "tidemill.values.marshal"
 local new_table = require "table.new"
+local note_state = require("tidemill.values.views").note_state
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
@@ -52,6 +53,7 @@ function State:get()
       self.value, self.is_foreign = unshared(self.value, self.outer, {}), false
    end
    self.was_read = true
+   note_state(self.value)
    return self.value
 end
 

@@ -17,6 +17,7 @@ local HEAD = {
       migration.write(w, node)
       w:add("local s, list = state_of(g), values_of(g, cells)")
       w:enter(node)
+      w:add(groups.note_state(w, "s"))
       w:add("local v = %s(list, s, k, ctl.time_ms)", w:function_of(node))
       w:add("set_state(g, v)")
       -- Bit 0 of `changed`: the function changed the state.
@@ -33,8 +34,8 @@ return {
          options.check_function("update_state_by_key", f)
          local checked = options.check("update_state_by_key", OPTIONS, given)
          return migration.add("update_state_by_key", {
-            fn = f, keyed = true, emit = checked.emit, initial = checked.initial, gets_state = true,
-            batch_scope = checked.emit == "all" and "whole" or nil,
+            fn = f, keyed = true, emit = checked.emit, initial = checked.initial,
+            state_argument = 2, batch_scope = checked.emit == "all" and "whole" or nil,
          }, checked)
       end,
    },

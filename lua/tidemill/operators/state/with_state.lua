@@ -230,7 +230,7 @@ function methods.map_with_state(stream, f, given)
       fn = f, initial = checked.initial, timeout = checked.timeout,
       keyed = not emits and checked.gives == "pairs", gives_pairs = checked.gives == "pairs",
       emits = emits, has_timers = not is_by_clock and sets_timers(f, {}),
-      ends_with_timers = checked.order == "time", gets_key_first = true, gets_state = true,
+      ends_with_timers = checked.order == "time", gets_key_first = true, state_argument = 3,
       checks_order = not checked.order and stream.node.event ~= nil,
    }, stream.node, checked.order)
    return migration.add("map_with_state", node, checked)

@@ -27,28 +27,13 @@ local M = {}
 ---@field is_doubted boolean? it fills what may not be a cache
 ---@field leftovers "maybe"|"surely"? a later call reads what it leaves in a list
 
---- Whether an instruction gives a register the index of a loop, or a count that each call begins.
----@param list tidemill.Instruction[]
----@param ins tidemill.Instruction
----@param register integer
----@return boolean
-local function gives_position(list, ins, register)
-   if ins.op == "KSHORT" or ins.op:find("FORI$") then return true end
-   if ins.a ~= register then return false end
-   if ins.op == "ADDVN" then
-      return ins.b == register and (flow.origin(list, ins, register) or ins).op == "KSHORT"
-   end
-   local call = ins.op == "ITERC" and flow.origins(list, ins, register - 3)[1] or ins
-   return call ~= ins and (flow.writer(list, call, call.a) or call).constant == "ipairs"
-end
-
 ---@param list tidemill.Instruction[]
 ---@param ins tidemill.Instruction that indexes a table
 ---@return string
 local function key_of(list, ins)
    if ins.constant then return "." .. ins.constant:gsub("[/*#]", "_") end
    for _, origin in ipairs(ins.op:find("V$") and flow.origins(list, ins, ins.c) or {}) do
-      if not gives_position(list, origin, ins.c) then return "*" end
+      if not flow.gives_position(list, origin, ins.c) then return "*" end
    end
    return "#"
 end

@@ -53,8 +53,9 @@ function M.lists(script, report)
       local gets_records = node.input and (operators.of(node) or node.gets_key_first)
       local f = gets_records and gives_views(fields.maker_of(node.input)) and node.fn
       for _, change in ipairs(summary.of(f):list_changes()) do
-         if change.is_sure or not script.is_strict then
-            report(lost_lists.CODE, change, lost_lists.text_of(change))
+         local is_in_record = not lost_lists.is_state(node, f, change.argument)
+         if is_in_record and (change.is_sure or not script.is_strict) then
+            report(lost_lists.CODE, change, lost_lists.text_of(change.field))
          end
       end
    end

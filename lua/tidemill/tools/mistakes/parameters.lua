@@ -152,7 +152,7 @@ end
 ---@param node table
 ---@param report tidemill.ReportMistake
 local function check_identities(node, report)
-   local gets_copies = node.gets_state or gives_copies(node.input)
+   local gets_copies = node.state_argument or gives_copies(node.input)
    for _, f in ipairs(gets_copies and captured.functions_of(node) or {}) do
       local test = summary.of(f):identity_tests()[1]
       if test then

@@ -1,0 +1,36 @@
+--- Finds the objects that a function is given: its arguments, the results of their methods, such
+--- as state:get(), and the members of both.
+local M = {}
+
+---@param found table<tidemill.Object, integer>
+---@param object tidemill.Object
+---@param argument integer
+local function add_parts(found, object, argument)
+   if found[object] then return end
+   found[object] = argument
+   for _, member in pairs(object.members) do add_parts(found, member, argument) end
+end
+
+--- The argument that a site calls, or whose method it calls.
+---@param site tidemill.Site
+---@return integer?
+function M.called_argument(site)
+   local callee = site.ins.op:find("^CALL") and (site.operands[1] or {})[1]
+   return callee and callee.argument
+end
+
+---@param frames tidemill.Frame[]
+---@return table<tidemill.Object, integer> found the argument that each one comes from
+function M.objects(frames)
+   local found = {}
+   for n, set in ipairs(frames[1] and frames[1].arguments or {}) do add_parts(found, set[1], n) end
+   for _, frame in ipairs(frames) do
+      for _, site in ipairs(frame.sites) do
+         local argument = site.made and M.called_argument(site)
+         if argument then add_parts(found, site.made, argument) end
+      end
+   end
+   return found
+end
+
+return M
