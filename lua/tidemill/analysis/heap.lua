@@ -17,7 +17,7 @@ local SCALARS = { number = true, string = true, boolean = true }
 
 --- The key of all members whose keys are computed.
 local ANY = {}
-M.ANY = ANY
+M.ANY, M.SCALARS = ANY, SCALARS
 
 ---@class tidemill.Variable a captured or global one
 ---@field id string the same in all functions that share it

@@ -18,6 +18,8 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field stores "arguments"|"members"|"metatable"? what it puts there, of the other arguments
 ---@field gives "changed"|"members"|"iterator"|"arguments"|"any argument"? default: a new value
 ---@field gives_key boolean? its first result is a key of its first argument
+---@field gives_least boolean? its result is the least of its arguments
+---@field counts_up boolean? its iterator gives the positions of a list
 ---@field throws integer? the argument that it may raise as an error
 ---@field passes integer? it calls its first argument with the arguments from this one on
 ---@field calls_back boolean? it calls the functions that it gets with members of the first argument
@@ -56,14 +58,14 @@ local EFFECTS = {
    next = { gives = "members", gives_key = true }, rawget = MEMBERS,
    unpack = { gives = "members", reads_up_to = 3 }, ["table.concat"] = { reads_up_to = 4 },
    getmetatable = { gives = "members", hides = true },
-   pairs = ITERATOR, ipairs = ITERATOR,
+   pairs = ITERATOR, ipairs = { gives = "iterator", reads_up_to = 2, counts_up = true },
    error = { throws = 1 }, assert = { gives = "arguments", throws = 2 },
    select = { gives = "any argument" },
    pcall = { passes = 2 }, xpcall = { passes = 3, calls_back = true },
    ["string.gsub"] = { calls_back = true },
 
    rawequal = NONE, tonumber = NONE, tostring = NONE, type = NONE,
-   ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE,
+   ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE, ["math.min"] = { gives_least = true },
    ["mill.copy"] = NONE, ["mill.with"] = NONE, ["mill.pick"] = NONE, ["mill.fields"] = NONE,
 
    ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.date"] = CLOCK, ["os.clock"] = CLOCK,

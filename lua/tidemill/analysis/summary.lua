@@ -18,7 +18,7 @@ local ROW_MAX = 100 -- members of a row, with those of the tables in it
 
 local ASSIGNS = set_of "USETV USETN USETS USETP GSET"
 local IMPURE = set_of "GGET FNEW LOOP" -- a loop may never end
-local SCALARS = set_of "number string boolean"
+local SCALARS = require("tidemill.analysis.heap").SCALARS
 local PRINTING = set_of "print io execute"
 local UNFOLLOWED = set_of "__newindex __add __sub __mul __div __mod __pow __unm __concat __len \z
    __eq __lt __le __tostring __pairs __ipairs __gc"

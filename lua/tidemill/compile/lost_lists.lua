@@ -56,7 +56,8 @@ local ANY_FIELD = {}
 ---@param plan table
 ---@param linker {control: table, summary_of: fun(f: any): tidemill.Summary}
 function M.watch(plan, linker)
-   local control, watched, waiting = linker.control, {}, {} -- by operator
+   local control, said = linker.control, {}
+   local watched, waiting = {}, {} -- by operator
    local function add(id, changes, is_in_state)
       for _, change in ipairs(changes) do
          watched[id] = watched[id] or {}
@@ -65,9 +66,12 @@ function M.watch(plan, linker)
    end
    local function warn(by_field, key, field)
       local change, is_in_state = by_field[key].change, by_field[key].is_in_state
+      local place = change.path .. ":" .. change.line
       by_field[key] = nil
-      local text = ("%s:%d: %s (if it is meant, add -- lint: ignore %s)"):format(change.path,
-         change.line, M.text_of(field, is_in_state), M.CODE)
+      if said[place] then return end
+      said[place] = true
+      local text = ("%s: %s (if it is meant, add -- lint: ignore %s)"):format(place,
+         M.text_of(field, is_in_state), M.CODE)
       doubts.say(text, text)
    end
    local hooks = {}

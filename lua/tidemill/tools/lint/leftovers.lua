@@ -2,12 +2,13 @@
 --- them. A read is in doubt unless it goes by the call's own count, or each path to it has filled
 --- or emptied the list.
 local accesses = require "tidemill.tools.lint.accesses"
+local counts = require "tidemill.tools.lint.counts"
 local flow = require "tidemill.analysis.flow"
 local scratch = require "tidemill.tools.lint.scratch"
 
 local M = {}
 
-local origins, reached = flow.origins, accesses.reached
+local origins = flow.origins
 
 --- Whether a register has the same values in each call: it rests on no argument, no counter and no
 --- variable that is written.
@@ -25,20 +26,6 @@ local function is_fixed(list, ins, register)
 end
 
 local HEADS = { FORI = true, ITERC = true, ITERN = true }
-
---- Whether no round of a loop skips a write, or breaks.
----@param list table[]
----@param head table
----@param write table
----@return boolean
-local function is_in_each_round(list, head, write)
-   local last = list[head.op == "FORI" and head.goal - 1 or head.at + 1]
-   local skips = reached(list, last.goal, function(ins)
-      return not (ins.write and ins.slot == write.slot or ins.callee == error)
-   end)[last.at]
-   local breaks = reached(list, last.goal, function(ins) return ins ~= last end)[last.at + 1]
-   return not (skips or breaks)
-end
 
 --- The loop whose variable a fixed register is computed from.
 ---@param list table[]
@@ -62,7 +49,7 @@ local function even_start(list, write)
    if not is_fixed(list, write, write.c) then return nil end
    local head = loop_of(list, write, write.c)
    if not head then return write end
-   return is_in_each_round(list, head, write) and head or nil
+   return counts.is_in_each_round(list, head, write) and head or nil
 end
 
 --- Whether an instruction is the head of a loop with literal bounds, which fills a position.
@@ -87,57 +74,15 @@ local function fills_position(list, head, named)
    return false
 end
 
---- A name for a value that comes straight from an argument, such as `#e.tags + 1`.
----@param list table[]
----@param ins table
----@param register integer
----@return string?
-local function input_in(list, ins, register)
-   local from, other = unpack(origins(list, ins, register) --[[@as table[] ]])
-   if not from or other or from.at >= ins.at then return nil end
-   if from.op ~= "LEN" and not from.op:find("VN$") then return accesses.input_of(list, from) end
-   local base = input_in(list, from, from.reads[1])
-   return base and base .. " " .. from.op .. (from.literal or "")
-end
-
---- The name of the input that tells how far a loop counts.
----@param list table[]
----@param head table
----@return string?
-local function count_of(list, head)
-   if head.op ~= "FORI" then return nil end
-   return input_in(list, head, head.a + 1) or input_in(list, head, head.a)
-end
-
---- Whether a loop stays within what a write has filled. A count that is computed, or that
---- another function has, is taken for that of the write.
----@param list table[]
----@param head table
----@param own table[] the list of the write
----@param write table
----@return boolean
-local function stays_within(list, head, own, write)
-   local count = count_of(list, head)
-   if not count or list ~= own then return true end
-   local filler = write.op == "TSETV" and origins(own, write, write.c)[1]
-   local filled = filler and count_of(own, filler)
-   return (filled == count or filled == count:gsub(" SUBVN%d+$", ""))
-      and is_in_each_round(own, filler --[[@as table]], write)
-end
-
 --- Whether a load may give a position that a write has filled only in an earlier call.
----@param list table[]
----@param load table
----@param own table[] the list of the write
----@param write table
+---@param reader tidemill.Step
+---@param writer tidemill.Step
 ---@return boolean
-local function may_load(list, load, own, write)
+local function may_load(reader, writer)
+   local list, load, write = reader.lists[reader.frame], reader.ins, writer.ins
    if not load.slot or load.slot:sub(1, -3) ~= write.slot:sub(1, -3) then return false end
    if load.op == "TGETB" then return scratch.sees(load, write) end
-   local index = origins(list, load, load.c)[1]
-   if index.op == "SUBVN" then index = origins(list, index, index.b)[1] end
-   if index.op == "FORI" and not is_fixed(list, load, load.c)
-      and stays_within(list, index, own, write) then
+   if not is_fixed(list, load, load.c) and counts.is_within(reader, load.c, writer) then
       return false
    end
    return not (list[write.at] == write and write.op == "TSETV"
@@ -145,18 +90,17 @@ local function may_load(list, load, own, write)
 end
 
 --- Whether an instruction may read a write's list, however many positions this call has filled.
----@param frame tidemill.Frame
----@param list table[]
----@param ins table
----@param own table[] the list of the write
----@param write table
+---@param reader tidemill.Step
+---@param writer tidemill.Step
 ---@return boolean
-local function reads_blindly(frame, list, ins, own, write)
-   if ins.op:find("^TGET[BV]") then return may_load(list, ins, own, write) end
+local function reads_blindly(reader, writer)
+   local frame, ins = reader.frame, reader.ins
+   if ins.op:find("^TGET[BV]") then return may_load(reader, writer) end
    local call = ins.op:find("^RET") and frame.caller and frame.caller.ins
    if call and call.op == "CALL" and call.b == 1 then return false end -- the result is dropped
    local last = ins.reads[(ins.reads_up_to or math.huge) + 1]
-   return scratch.sees(ins, write) and (not last or is_fixed(list, ins, last))
+   return scratch.sees(ins, writer.ins) and (not last or is_fixed(reader.lists[frame], ins, last)
+      or not counts.is_within(reader, last, writer))
 end
 
 --- Whether a call may come to a reader before it has replaced what a write has left.
@@ -200,15 +144,17 @@ local function is_sure(list, write, reader)
 end
 
 ---@param lists tidemill.Accesses
----@param own table[] the list of the write
+---@param of_write tidemill.Frame
 ---@param write table into a scratch variable
 ---@return "maybe"|"surely"? are_read
-function M.are_read(lists, own, write)
+function M.are_read(lists, of_write, write)
    if not write.slot:find("#/$") or write.effect.rearranges then return nil end
-   local verdict
+   local own, verdict = lists[of_write], nil
+   local writer = { lists = lists, frame = of_write, ins = write }
    for frame, list in pairs(lists) do
       for _, ins in ipairs(list) do
-         if reads_blindly(frame, list, ins, own, write) and is_exposed(lists, own, write, ins) then
+         local reader = { lists = lists, frame = frame, ins = ins }
+         if reads_blindly(reader, writer) and is_exposed(lists, own, write, ins) then
             if is_sure(own, write, ins) then return "surely" end
             verdict = "maybe"
          end

@@ -1,0 +1,44 @@
+-- Goal: a scratch list that is read up to a count gets a warning exactly if the count can exceed
+-- what the call has filled. Method: a record runs alone, and after a longer one.
+local v2 = require "refusals"
+
+local HEAD = [[
+local t = {}
+local function fill(xs) for i = 1, #xs do t[i] = xs[i] end return #xs end
+local function sum(n) local s = 0 for i = 1, n do s = s + (t[i] or 0) end return s end
+local function join(n) return table.concat(t, ",", 1, n) end
+local function f(e) ]]
+local FILL = "for i = 1, e.n do t[i] = e.xs[i] end "
+local LONG = { n = 3, m = 3, xs = { 7, 8, 9 }, ys = { 1, 1, 1 } }
+local SHORT = { n = 1, m = 2, xs = { 5 }, ys = { 1, 1 } }
+
+local function result_after(code, earlier)
+   local f = assert(loadstring(code .. " return f"))()
+   pcall(f, earlier)
+   return select(2, pcall(f, SHORT))
+end
+
+for reads_more, bodies in pairs {
+   [true] = {
+      "fill(e.xs) return sum(e.m)", "fill(e.xs) return sum(#e.ys)", FILL .. "return sum(3)",
+      FILL .. "return sum(math.max(e.n, 2))", FILL .. "return sum(e.n) + sum(e.m)",
+      FILL .. "return sum(e.m or e.n)", FILL .. "return join(e.m)", "return sum(fill(e.xs) + 1)",
+      FILL .. "local m = 0 for _ in ipairs(e.ys) do m = m + 1 end return sum(m)",
+   },
+   [false] = {
+      "fill(e.xs) return sum(#e.xs)", "return sum(fill(e.xs))", FILL .. "return join(e.n)",
+      FILL .. "return sum(math.min(e.n, 2))", FILL .. "return sum(e.n - 1)",
+      "for i = e.n, 1, -1 do t[i] = e.xs[i] end return sum(e.n)",
+      "for i, x in ipairs(e.xs) do t[i] = x end return table.concat(t, ',', 1, #e.xs)",
+      "local m = tonumber(e.n) or 0 for i = 1, m do t[i] = e.xs[i] end return sum(m)",
+   },
+} do
+   for _, body in ipairs(bodies) do
+      it(body, function()
+         local code = HEAD .. body .. " end "
+         assert.equal(reads_more, result_after(code, LONG) ~= result_after(code, SHORT))
+         if not reads_more then return v2.passes(code .. "events:map(f)") end
+         assert.matches("T103", v2.of(code .. "events:map(f)"))
+      end)
+   end
+end
