@@ -235,4 +235,12 @@ function M.successors(ins)
    return { ins.at + 1, ins.op ~= "LOOP" and ins.goal or nil }
 end
 
+--- The small integer that an instruction loads.
+---@param ins tidemill.Instruction
+---@return integer?
+function M.short_of(ins)
+   if ins.op ~= "KSHORT" then return nil end
+   return ins.d < 0x8000 and ins.d or ins.d - 0x10000
+end
+
 return M

@@ -201,7 +201,7 @@ end
 function step.JMP(_, r, i) r.pc = i.goal end
 function step.MOV(_, r, i) r[i.a] = r[i.d] end
 function step.KSTR(_, r, i) r[i.a] = constant(i.constant) end
-function step.KSHORT(_, r, i) r[i.a] = constant(i.d < 0x8000 and i.d or i.d - 0x10000) end
+function step.KSHORT(_, r, i) r[i.a] = constant(bytecode.short_of(i)) end
 function step.KNUM(_, r, i) r[i.a] = literal(i) end
 function step.KPRI(_, r, i) r[i.a] = PRIMITIVES[i.d] end
 step.KCDATA = step.KNUM

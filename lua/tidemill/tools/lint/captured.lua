@@ -301,7 +301,7 @@ local function is_harmless(lists, frame, write)
       return true
    end
    if not scratch.is_scratch(lists, write) then return false end
-   write.leftovers = leftovers.are_read(lists, frame, write)
+   write.leftovers = leftovers.are_read(lists, lists[frame], write)
    return write.leftovers ~= "surely"
 end
 

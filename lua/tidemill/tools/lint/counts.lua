@@ -1,6 +1,8 @@
---- Finds whether a count stays within the positions of a scratch list that a write has filled. It
---- follows values into helpers and out of them. In doubt, a count does not.
+--- Shows that a read of a scratch list stays within the positions that this call has filled: by a
+--- loop with the same count, or by a counter that moves with each write. It follows values into
+--- helpers and out of them.
 local accesses = require "tidemill.tools.lint.accesses"
+local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local flow = require "tidemill.analysis.flow"
 local library = require "tidemill.analysis.library"
@@ -13,6 +15,7 @@ local DEPTH_MAX = 8 -- steps of a computation that are followed
 ---@field lists tidemill.Accesses
 ---@field frame tidemill.Frame
 ---@field ins table
+---@field register integer? in which it has made a value
 
 --- Whether no round of a loop skips a write, or breaks.
 ---@param list table[]
@@ -28,7 +31,7 @@ function M.is_in_each_round(list, head, write)
    return not (skips or breaks[last.at + 1])
 end
 
---- The one helper that an instruction calls, with its own arguments.
+--- The helper that an instruction calls directly, and not through pcall or the like.
 ---@param ins table
 ---@return tidemill.Frame?
 local function helper_of(ins)
@@ -79,103 +82,232 @@ local function sources_of(at, register)
    return found
 end
 
-local OF_ONE = { LEN = true, TGETS = true }
+--- Whether the function changes the table in a register after a step.
+---@param step tidemill.Step
+---@param register integer
+---@return boolean
+local function is_changed_later(step, register)
+   local list = step.lists[step.frame]
+   local later = flow.reached(list, step.ins.at)
+   for _, origin in ipairs(flow.origins(list, step.ins, register)) do
+      for _, reader in ipairs(arguments.readers(list, origin)) do
+         if later[reader.ins.at] and step.frame.sites[reader.ins.at].change then return true end
+      end
+   end
+   return false
+end
 
---- A name that only equal values share, such as that of `#e.tags + 1` in two places.
----@param sources table[]
+--- If a step gives the same value for the same operands: its name, and their registers.
+---@param step tidemill.Step
+---@return string?
+---@return integer[]?
+local function operation_of(step)
+   local ins = step.ins
+   if ins.op == "LEN" and not is_changed_later(step, ins.d) then return "LEN", ins.reads end
+   if ins.op == "TGETS" or ins.op == "TGETB" or ins.op:find("VN$") then
+      return ins.op .. (ins.constant or ins.literal or ins.c), ins.reads
+   end
+   if library.effect_of(ins.callee).gives_least then return "min", { unpack(ins.reads, 2) } end
+   if ins.op == "KSHORT" then return ins.op .. ins.d, {} end
+   if ins.op:find("^[UG]GET") then return ins.slot, {} end
+   return nil, nil
+end
+
+--- A name for a value. An expression such as `#e.tags + 1` has the same name in each place.
+---@param sources tidemill.Step[]
 ---@param depth integer
 ---@return string
 local function name_of(sources, depth)
-   local from, names = sources[1], {}
-   local op = #sources == 1 and depth < DEPTH_MAX and from.ins.op or ""
-   if OF_ONE[op] or op:find("VN$") then
-      return name_of(sources_of(from, from.ins.reads[1]), depth + 1) .. " " .. op
-         .. (from.ins.constant or from.ins.literal or "")
+   local names, operation, operands = {}, nil, nil
+   if #sources == 1 and depth < DEPTH_MAX then operation, operands = operation_of(sources[1]) end
+   if operation and operands then
+      for i, register in ipairs(operands) do
+         names[i] = name_of(sources_of(sources[1], register), depth + 1)
+      end
+      return ("%s(%s)"):format(operation, table.concat(names, ","))
    end
-   if op:find("^[UG]GET") and from.ins.slot then return from.ins.slot end
-   if op == "KSHORT" then return tostring(from.ins.d) end
    for i, source in ipairs(sources) do names[i] = ("%p:%d"):format(source.ins, source.register) end
    table.sort(names)
    return table.concat(names, "|")
 end
 
---- The register that tells how high a numeric loop counts.
----@param head tidemill.Step
----@return integer
-local function top_of(head)
-   local step = sources_of(head, head.ins.a + 2)[1]
-   local falls = step and step.ins.op == "KSHORT" and step.ins.d >= 0x8000
-   return head.ins.a + (falls and 0 or 1)
+---@param step tidemill.Step
+---@param register integer
+---@return integer?
+local function literal_in(step, register)
+   local sources = sources_of(step, register)
+   return #sources == 1 and bytecode.short_of(sources[1].ins) or nil
 end
 
---- The name of the count of a loop by numbers or by ipairs.
+--- The registers of a numeric loop's highest and lowest value, and the size of its step.
 ---@param head tidemill.Step
----@return string?
+---@return integer? top nil if the step is no literal
+---@return integer bottom
+---@return integer step
+local function range_of(head)
+   local a, step = head.ins.a, literal_in(head, head.ins.a + 2)
+   if not step then return nil, a, 0 end
+   if step < 0 then return a, a + 1, -step end
+   return a + 1, a, step
+end
+
+--- The name of the count of a loop that visits each position from a fixed one on.
+---@param head tidemill.Step
+---@return string? count
+---@return integer? first
 local function count_of(head)
-   if head.ins.op == "FORI" then return name_of(sources_of(head, top_of(head)), 0) end
+   if head.ins.op == "FORI" then
+      local top, bottom, step = range_of(head)
+      local first = literal_in(head, bottom)
+      if not (top and first and step == 1) then return nil end
+      return name_of(sources_of(head, top), 0), first
+   end
    local call = head.ins.op == "ITERC" and sources_of(head, head.ins.a - 3)[1]
    if not (call and library.effect_of(call.ins.callee).counts_up) then return nil end
-   return name_of(sources_of(call, call.ins.reads[2]), 1) .. " LEN"
+   if is_changed_later(call, call.ins.a + 2) then return nil end
+   return ("LEN(%s)"):format(name_of(sources_of(call, call.ins.a + 2), 1)), 1
 end
 
-local COUNTS = { KSHORT = true, ADDVN = true, FORI = true, ITERC = true }
-
---- Whether a value is a counter that goes with a write: it moves in the write's loop, if any.
----@param sources tidemill.Step[]
----@param write tidemill.Step
----@return boolean
-local function counts_writes(sources, write)
-   local list, at, moves = write.lists[write.frame], write.ins.at, false
-   local later = flow.reached(list, at + 1)
-   for _, from in ipairs(sources) do
-      if not COUNTS[from.ins.op] then return false end
-      moves = moves or from.frame == write.frame
-         and (not later[at] or later[from.ins.at] and flow.reached(list, from.ins.at)[at])
-   end
-   return #sources > 1 and moves == true
-end
-
---- The registers of which a value is at most the least.
+--- The registers that are upper bounds of a step's value.
 ---@param from tidemill.Step
 ---@return integer[]
 local function bounds_of(from)
    local ins = from.ins
-   if ins.op == "FORI" then return { top_of(from) } end
+   if ins.op == "FORI" then return { (range_of(from)) } end
    if ins.op == "SUBVN" and ins.literal >= 0 then return { ins.b } end
    return library.effect_of(ins.callee).gives_least and { unpack(ins.reads, 2) } or {}
 end
 
---- Whether a frame only stands for the definition of a closure that has frames for its calls too.
+--- Add the names of a value and of its upper bounds to a set, and the instructions that make them.
+---@param set table<string|table, true>
+---@param sources tidemill.Step[]
+---@param depth integer
+local function add_bounds(set, sources, depth)
+   set[name_of(sources, 0)] = true
+   if #sources ~= 1 or depth == DEPTH_MAX then return end
+   set[sources[1].ins] = true
+   for _, bound in ipairs(bounds_of(sources[1])) do
+      add_bounds(set, sources_of(sources[1], bound), depth + 1)
+   end
+end
+
+--- Whether a step runs in a loop, or is called from it.
 ---@param step tidemill.Step
+---@param head tidemill.Step
 ---@return boolean
-local function is_definition(step)
-   local own = step.frame
-   for frame in pairs(own.caller and own.caller.ins.op == "FNEW" and step.lists or {}) do
-      if frame ~= own and frame.callee == own.callee then return true end
+local function is_inside(step, head)
+   local at, ins = step --[[@as table?]], head.ins
+   while at and at.frame ~= head.frame do at = at.frame.caller end
+   local last = head.frame.list[ins.op == "FORI" and ins.goal - 1 or ins.at + 1]
+   return at ~= nil and last.goal <= at.ins.at and at.ins.at < last.at
+end
+
+--- The loop by whose variable a write fills each position.
+---@param write tidemill.Step
+---@return tidemill.Step? head
+---@return string? count
+---@return integer? first
+local function loop_of(write)
+   local head, other = unpack(write.ins.op == "TSETV" and sources_of(write, write.ins.c) or {})
+   if not head or other or head.frame ~= write.frame then return nil end
+   local count, first = count_of(head)
+   if count and M.is_in_each_round(write.lists[write.frame], head.ins, write.ins) then
+      return head, count, first
+   end
+   return nil
+end
+
+--- The heads of the loops that replace all that a write has left, up to a register of a reader.
+---@param reader tidemill.Step
+---@param register integer
+---@param write table
+---@return table<table, true>
+function M.fillers(reader, register, write)
+   local heads, bounds = {}, {}
+   add_bounds(bounds, sources_of(reader, register), 0)
+   for frame, list in pairs(reader.lists) do
+      for _, ins in ipairs(list) do
+         if ins.write and ins.slot == write.slot then
+            local head, count, first = loop_of { lists = reader.lists, frame = frame, ins = ins }
+            if head and (first <= 1 or ins == write) then
+               heads[head.ins] = bounds[is_inside(reader, head) and head.ins or count]
+            end
+         end
+      end
+   end
+   return heads
+end
+
+--- Whether each path from `n = n + 1` writes position n, before it counts again or returns.
+---@param step tidemill.Step
+---@param slot string
+---@return boolean
+local function is_written_next(step, slot)
+   local list = step.lists[step.frame]
+   for at in pairs(flow.reached(list, step.ins.at + 1, function(ins)
+      return not (ins.op == "TSETV" and ins.slot == slot and ins.c == step.ins.a)
+   end)) do
+      if list[at].first == step.ins.a or bytecode.returns(list[at]) then return false end
+   end
+   return true
+end
+
+--- Whether a write of a list stands above a step, with no branch between them.
+---@param step tidemill.Step
+---@param slot string
+---@param op string
+---@param key integer a position for TSETB, a register for TSETV
+---@return boolean
+local function is_written_above(step, slot, op, key)
+   local list, first = step.lists[step.frame], 1
+   for _, ins in ipairs(list) do
+      if ins.goal and ins.goal <= step.ins.at then first = math.max(first, ins.goal) end
+   end
+   for at = step.ins.at - 1, first, -1 do
+      if list[at].op == op and list[at].slot == slot and list[at].c == key then return true end
+      if op == "TSETV" and list[at].first == key then break end
    end
    return false
 end
 
---- Whether a register of a reader is at most the last position that a write has filled.
+--- Whether a register is a counter of the positions that the call has filled.
+---@param step tidemill.Step
+---@param register integer
+---@param slot string of the list's positions
+---@param ahead 0|1 1: the counter is the next free position
+---@param taken table<table, integer> `ahead` for the instructions that are being asked about
+---@return boolean
+local function is_counter(step, register, slot, ahead, taken)
+   local function holds(from)
+      local ins, literal = from.ins, bytecode.short_of(from.ins)
+      if literal then
+         return literal <= ahead or is_written_above(from, slot, "TSETB", literal - ahead)
+      end
+      if ins.op == "ADDVN" and ins.literal == 1 then
+         return (is_written_next(from, slot) or ahead == 1
+            and is_written_above(from, slot, "TSETV", ins.b))
+            and is_counter(from, ins.b, slot, ahead, taken)
+      end
+      local bound = bounds_of(from)[1]
+      local is_less = ins.op == "SUBVN" and ins.literal >= 1
+      return bound and is_counter(from, bound, slot, is_less and 1 or ahead, taken)
+   end
+   for _, from in ipairs(sources_of(step, register)) do
+      if (taken[from.ins] or 2) > ahead then
+         taken[from.ins] = ahead
+         if not holds(from) then return false end
+      end
+   end
+   return true
+end
+
+--- Whether a register of a reader is at most a counter of the positions that the call has filled.
 ---@param reader tidemill.Step
 ---@param register integer
----@param write tidemill.Step
+---@param write table
 ---@return boolean
-function M.is_within(reader, register, write)
-   if is_definition(reader) or is_definition(write) then return true end
-   local list = write.lists[write.frame]
-   local head = write.ins.op == "TSETV" and sources_of(write, write.ins.c)[1]
-   local filled = head and head.frame == write.frame and count_of(head)
-   if head and filled and not M.is_in_each_round(list, head.ins, write.ins) then filled = nil end
-   local function is_within(sources, depth)
-      if name_of(sources, 0) == filled or counts_writes(sources, write) then return true end
-      if #sources ~= 1 or depth == DEPTH_MAX then return false end
-      for _, bound in ipairs(bounds_of(sources[1])) do
-         if is_within(sources_of(sources[1], bound), depth + 1) then return true end
-      end
-      return false
-   end
-   return is_within(sources_of(reader, register), 0)
+function M.is_counted(reader, register, write)
+   return is_counter(reader, register, write.slot, 0, {})
 end
 
 return M

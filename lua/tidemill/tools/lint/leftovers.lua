@@ -4,6 +4,7 @@
 local accesses = require "tidemill.tools.lint.accesses"
 local counts = require "tidemill.tools.lint.counts"
 local flow = require "tidemill.analysis.flow"
+local readers = require("tidemill.analysis.arguments").readers
 local scratch = require "tidemill.tools.lint.scratch"
 
 local M = {}
@@ -22,6 +23,7 @@ local function is_fixed(list, ins, register)
    for _, read in ipairs(from.reads) do
       if not is_fixed(list, from, read) then return false end
    end
+   if from.op == "TNEW" or from.op == "TDUP" and #readers(list, from) > 1 then return false end
    return not (from.is_written or accesses.input_of(list, from))
 end
 
@@ -75,48 +77,55 @@ local function fills_position(list, head, named)
 end
 
 --- Whether a load may give a position that a write has filled only in an earlier call.
----@param reader tidemill.Step
----@param writer tidemill.Step
+---@param list table[]
+---@param load table
+---@param write table
 ---@return boolean
-local function may_load(reader, writer)
-   local list, load, write = reader.lists[reader.frame], reader.ins, writer.ins
+local function may_load(list, load, write)
    if not load.slot or load.slot:sub(1, -3) ~= write.slot:sub(1, -3) then return false end
    if load.op == "TGETB" then return scratch.sees(load, write) end
-   if not is_fixed(list, load, load.c) and counts.is_within(reader, load.c, writer) then
-      return false
-   end
    return not (list[write.at] == write and write.op == "TSETV"
       and flow.origin(list, load, load.c) == flow.origin(list, write, write.c))
 end
 
---- Whether an instruction may read a write's list, however many positions this call has filled.
+--- The register with the highest position that an instruction reads.
+---@param ins table
+---@return integer?
+local function limit_of(ins)
+   return ins.op == "TGETV" and ins.c or ins.reads[(ins.reads_up_to or math.huge) + 1]
+end
+
+--- Whether an instruction may read a write's list, and does not go by a counter of its positions.
 ---@param reader tidemill.Step
----@param writer tidemill.Step
+---@param write table
 ---@return boolean
-local function reads_blindly(reader, writer)
-   local frame, ins = reader.frame, reader.ins
-   if ins.op:find("^TGET[BV]") then return may_load(reader, writer) end
+local function reads_blindly(reader, write)
+   local frame, ins, limit = reader.frame, reader.ins, limit_of(reader.ins)
    local call = ins.op:find("^RET") and frame.caller and frame.caller.ins
    if call and call.op == "CALL" and call.b == 1 then return false end -- the result is dropped
-   local last = ins.reads[(ins.reads_up_to or math.huge) + 1]
-   return scratch.sees(ins, writer.ins) and (not last or is_fixed(reader.lists[frame], ins, last)
-      or not counts.is_within(reader, last, writer))
+   if ins.op:find("^TGET[BV]") then
+      if not may_load(reader.lists[frame], ins, write) then return false end
+   elseif not scratch.sees(ins, write) then
+      return false
+   end
+   return not (limit and counts.is_counted(reader, limit, write))
 end
 
 --- Whether a call may come to a reader before it has replaced what a write has left.
----@param lists tidemill.Accesses
+---@param step tidemill.Step of the reader
 ---@param own table[] the list of the write
 ---@param write table
----@param reader table
 ---@return boolean
-local function is_exposed(lists, own, write, reader)
+local function is_exposed(step, own, write)
+   local lists, reader, limit = step.lists, step.ins, limit_of(step.ins)
+   local fillers = limit and counts.fillers(step, limit, write) or {}
    local named, start = reader.op == "TGETB" and reader or write, even_start(own, write)
    local function meets(_, ins, _, in_helper) return ins == reader or in_helper ~= nil end
    local function empties(list, ins)
       return ins.slot ~= write.slot and scratch.replaces(list, ins, write)
    end
    local rule = { meets = meets, replaces = function(list, ins)
-      return ins == start or empties(list, ins) or fills_position(list, ins, named)
+      return ins == start or fillers[ins] or empties(list, ins) or fills_position(list, ins, named)
          or ins.op == "TSETB" and ins.slot == write.slot and ins.c == named.position
    end }
    local _, ends_empty = scratch.find_old_read(lists, own, write, write.at, {},
@@ -144,17 +153,16 @@ local function is_sure(list, write, reader)
 end
 
 ---@param lists tidemill.Accesses
----@param of_write tidemill.Frame
+---@param own table[] the list of the write
 ---@param write table into a scratch variable
 ---@return "maybe"|"surely"? are_read
-function M.are_read(lists, of_write, write)
+function M.are_read(lists, own, write)
    if not write.slot:find("#/$") or write.effect.rearranges then return nil end
-   local own, verdict = lists[of_write], nil
-   local writer = { lists = lists, frame = of_write, ins = write }
+   local verdict
    for frame, list in pairs(lists) do
       for _, ins in ipairs(list) do
          local reader = { lists = lists, frame = frame, ins = ins }
-         if reads_blindly(reader, writer) and is_exposed(lists, own, write, ins) then
+         if reads_blindly(reader, write) and is_exposed(reader, own, write) then
             if is_sure(own, write, ins) then return "surely" end
             verdict = "maybe"
          end

@@ -1,4 +1,4 @@
--- Goal: a scratch list that is read up to a count gets a warning exactly if the count can exceed
+-- Goal: a scratch list that is read up to a count gets a warning if the count can exceed
 -- what the call has filled. Method: a record runs alone, and after a longer one.
 local v2 = require "refusals"
 
@@ -24,8 +24,19 @@ for reads_more, bodies in pairs {
       FILL .. "return sum(math.max(e.n, 2))", FILL .. "return sum(e.n) + sum(e.m)",
       FILL .. "return sum(e.m or e.n)", FILL .. "return join(e.m)", "return sum(fill(e.xs) + 1)",
       FILL .. "local m = 0 for _ in ipairs(e.ys) do m = m + 1 end return sum(m)",
+      "local n = 1 for i = 1, e.n do t[n] = e.xs[i] n = n + 1 end return sum(n)",
+      "local n = 0 for i = 1, 3 do n = n + 1 if e.xs[i] then t[n] = e.xs[i] end end return sum(n)",
+      "local n = 0 for i = 1, e.n do n = n + 1 t[n] = e.m end if n < 3 then n = 3 end return t[n]",
+      "for i = 4 - e.n, e.m do t[i] = e.n end return sum(e.m)",
+      "for i = 1, e.m, 4 - e.n do t[i] = e.n end return sum(e.m)",
+      "local s = 0 for i = 1, e.m do t[i] = e.n s = s + (t[e.m] or 0) end return s",
+      "for _, xs in ipairs { e.xs } do for i = 1, #xs do t[i] = xs[i] end return sum(e.m) end",
+      "local xs = { unpack(e.xs) } for i = 1, #xs do t[i] = 1 end xs[#xs + 1] = 0 return sum(#xs)",
    },
    [false] = {
+      "local n = 1 for i = 1, e.n do t[n] = e.xs[i] n = n + 1 end return sum(n - 1)",
+      "return sum(fill(e.xs)) + sum(fill(e.ys))",
+      "for i = 1, math.min(e.n, 2) do t[i] = e.m end return sum(math.min(e.n, 2))",
       "fill(e.xs) return sum(#e.xs)", "return sum(fill(e.xs))", FILL .. "return join(e.n)",
       FILL .. "return sum(math.min(e.n, 2))", FILL .. "return sum(e.n - 1)",
       "for i = e.n, 1, -1 do t[i] = e.xs[i] end return sum(e.n)",
