@@ -10,7 +10,8 @@ local M = {}
 
 ---@class tidemill.ListChange
 ---@field field string? nil if its name is computed
----@field argument integer that has the list, or has lent what has it
+---@field argument integer that the list comes from
+---@field above table<string, true> with a computed name: the fields that lead to it, and are not it
 ---@field path string
 ---@field line integer
 ---@field is_sure boolean the function has no use of its own for the change
@@ -209,6 +210,19 @@ local function gather(frames, argument_of)
    return fetches, changed
 end
 
+--- The names of the fields that lead to an object.
+---@param object tidemill.Object
+---@param fetches tidemill.Fetch[]
+---@return table<string, true>
+local function fields_above(object, fetches)
+   local names = {}
+   for _, fetch in ipairs(fetches) do
+      local name = fetch.site.ins.constant
+      if name and given.has_part(fetch.list, object) then names[name] = true end
+   end
+   return names
+end
+
 ---@param frames tidemill.Frame[]
 ---@return tidemill.ListChange[]
 function M.changes(frames)
@@ -216,9 +230,9 @@ function M.changes(frames)
    local found, fetches, changed = {}, gather(frames, argument_of)
    for _, fetch in ipairs(fetches) do
       local field, ins, is_sure = fetch.site.ins.constant, find_change(fetch, changed)
-      local may_be_element = not field and fetch.holder.depth > 0
       found[#found + 1] = ins and { field = field, argument = argument_of[fetch.holder],
-         path = ins.path, line = ins.line, is_sure = is_sure == true and not may_be_element }
+         path = ins.path, line = ins.line, is_sure = is_sure == true,
+         above = field and {} or fields_above(fetch.holder, fetches) }
    end
    return found
 end

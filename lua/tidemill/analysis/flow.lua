@@ -193,8 +193,9 @@ function M.gives_position(list, ins, register)
    if ins.op == "ADDVN" then
       return ins.b == register and (M.origin(list, ins, register) or ins).op == "KSHORT"
    end
-   local call = ins.op == "ITERC" and M.origins(list, ins, register - 3)[1] or ins
-   return call ~= ins and (M.writer(list, call, call.a) or call).constant == "ipairs"
+   local call = ins.op == "ITERC" and M.origins(list, ins, register - 3)[1]
+   if not (call and call.op:find("^CALL")) then return false end
+   return (M.writer(list, call, call.a) or call).constant == "ipairs"
 end
 
 return M

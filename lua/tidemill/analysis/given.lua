@@ -11,6 +11,16 @@ local function add_parts(found, object, argument)
    for _, member in pairs(object.members) do add_parts(found, member, argument) end
 end
 
+--- Whether an object is another one, or one of its members at any depth.
+---@param whole tidemill.Object
+---@param part tidemill.Object
+---@return boolean
+function M.has_part(whole, part)
+   local found = {}
+   add_parts(found, whole, 1)
+   return found[part] ~= nil
+end
+
 --- The argument that a site calls, or whose method it calls.
 ---@param site tidemill.Site
 ---@return integer?

@@ -50,49 +50,45 @@ local function changes_of(plan, node, summary_of)
    return in_records, in_states
 end
 
-local ANY_FIELD = {}
+--- Warn of the changes that a list may be meant for, and take them out.
+---@param changes tidemill.ListChange[]
+---@param field string of a view, from which the list was read
+---@param is_in_state boolean
+---@param said table<string, true> places
+local function warn(changes, field, is_in_state, said)
+   for i = #changes, 1, -1 do
+      local change = changes[i]
+      if (change.field or field) == field and not change.above[field] then
+         local place = table.remove(changes, i).path .. ":" .. change.line
+         local text = ("%s: %s (if it is meant, add -- lint: ignore %s)"):format(place,
+            M.text_of(field, is_in_state), M.CODE)
+         if not said[place] then doubts.say(text, text) end
+         said[place] = true
+      end
+   end
+end
 
 --- Most states are tables, so a change of a state counts only once a state has been a view.
 ---@param plan table
 ---@param linker {control: table, summary_of: fun(f: any): tidemill.Summary}
 function M.watch(plan, linker)
-   local control, said = linker.control, {}
-   local watched, waiting = {}, {} -- by operator
-   local function add(id, changes, is_in_state)
-      for _, change in ipairs(changes) do
-         watched[id] = watched[id] or {}
-         watched[id][change.field or ANY_FIELD] = { change = change, is_in_state = is_in_state }
-      end
-   end
-   local function warn(by_field, key, field)
-      local change, is_in_state = by_field[key].change, by_field[key].is_in_state
-      local place = change.path .. ":" .. change.line
-      by_field[key] = nil
-      if said[place] then return end
-      said[place] = true
-      local text = ("%s: %s (if it is meant, add -- lint: ignore %s)"):format(place,
-         M.text_of(field, is_in_state), M.CODE)
-      doubts.say(text, text)
-   end
-   local hooks = {}
-   function hooks.list(field)
-      local by_field = watched[control.op]
-      if not by_field then return end
-      if by_field[field] then warn(by_field, field, field) end
-      if by_field[ANY_FIELD] then warn(by_field, ANY_FIELD, field) end
-   end
-   function hooks.state()
-      local id = control.op
-      if not waiting[id] then return end
-      add(id, waiting[id], true)
-      waiting[id] = nil
-   end
+   local control, by_operator, said, hooks = linker.control, {}, {}, {}
    for id, operator in ipairs(plan.operators) do
       local in_records, in_states = changes_of(plan, operator.node, linker.summary_of)
-      add(id, in_records, false)
-      waiting[id] = in_states[1] and in_states
+      by_operator[id] = (in_records[1] or in_states[1])
+         and { in_records = in_records, in_states = in_states, has_view = false }
    end
-   views.watch((next(watched) or next(waiting)) and hooks or {})
+   function hooks.list(field)
+      local own = by_operator[control.op]
+      if not own then return end
+      warn(own.in_records, field, false, said)
+      if own.has_view then warn(own.in_states, field, true, said) end
+   end
+   function hooks.state()
+      local own = by_operator[control.op]
+      if own then own.has_view = true end
+   end
+   views.watch(next(by_operator) and hooks or {})
 end
 
 return M

@@ -318,7 +318,7 @@ function M.link(plan, host)
    local linker = new_linker(plan, host)
    set_migrations(linker)
    tables.bind(host.sides, host.side_count)
-   lost_lists.watch(plan, linker)
+   lost_lists.watch(plan, linker) -- before the rules wrap the functions
    if plan.is_tested then rules.watch(plan) end
    local linked = { plan = plan, segments = {}, seals = {}, calls = {} }
    for i, segment in ipairs(plan.segments) do

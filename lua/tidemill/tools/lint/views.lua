@@ -53,7 +53,8 @@ function M.lists(script, report)
       local gets_records = node.input and (operators.of(node) or node.gets_key_first)
       local f = gets_records and gives_views(fields.maker_of(node.input)) and node.fn
       for _, change in ipairs(summary.of(f):list_changes()) do
-         local is_in_record = not lost_lists.is_state(node, f, change.argument)
+         local may_be_element = next(change.above) ~= nil
+         local is_in_record = not (may_be_element or lost_lists.is_state(node, f, change.argument))
          if is_in_record and (change.is_sure or not script.is_strict) then
             report(lost_lists.CODE, change, lost_lists.text_of(change.field))
          end
