@@ -21,6 +21,16 @@ function M.has_part(whole, part)
    return found[part] ~= nil
 end
 
+---@param objects tidemill.Set
+---@param given table<tidemill.Object, any>
+---@return boolean
+function M.has_any(objects, given)
+   for _, object in ipairs(objects) do
+      if given[object] then return true end
+   end
+   return false
+end
+
 --- The argument that a site calls, or whose method it calls.
 ---@param site tidemill.Site
 ---@return integer?

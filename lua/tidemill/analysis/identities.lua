@@ -3,6 +3,7 @@
 local called_argument = require("tidemill.analysis.given").called_argument
 local find_given = require("tidemill.analysis.given").objects
 local flow = require "tidemill.analysis.flow"
+local has_given = require("tidemill.analysis.given").has_any
 local heap = require "tidemill.analysis.heap"
 local null = require("tidemill.values.marks").null
 
@@ -16,16 +17,6 @@ local function is_set_before(list, get)
    return get.op == "TGETS" and not flow.reached(list, 1, function(ins)
       return ins.op ~= "TSETS" or ins.constant ~= get.constant
    end)[get.at]
-end
-
----@param objects tidemill.Set
----@param given table<tidemill.Object, integer>
----@return boolean
-local function has_given(objects, given)
-   for _, object in ipairs(objects) do
-      if given[object] then return true end
-   end
-   return false
 end
 
 ---@param set table<table, true>

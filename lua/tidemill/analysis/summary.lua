@@ -3,6 +3,7 @@
 local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local commits = require "tidemill.analysis.commits"
+local defaults = require "tidemill.analysis.defaults"
 local effects = require "tidemill.analysis.effects"
 local fetched = require "tidemill.analysis.fetched"
 local flow = require "tidemill.analysis.flow"
@@ -80,6 +81,11 @@ function Summary:commits(protocol)
    if not info or info.isvararg or info.nparams < protocol.object then return false end
    return self:effects().is_complete and commits.always(self:effects().frames[1], protocol)
 end
+
+--- Whether it may change its default for a missing state, and not store that.
+---@param n integer the argument that is the state object
+---@return boolean
+function Summary:may_lose_default(n) return defaults.may_be_lost(self:effects().frames, n) end
 
 --- Its changes of lists in the fields of its arguments, which a view would lose.
 ---@return tidemill.ListChange[]
@@ -288,18 +294,6 @@ function Summary:list_length() return lengths.of(self.f and bytecode.instruction
 function Summary:mentions(text)
    local is_dumped, code = pcall(string.dump, self.f, true)
    return is_dumped and code:find(text, 1, true) ~= nil
-end
-
---- Whether it, or any function of the script that it can reach, may have a text as a constant.
----@param text string
----@return boolean
-function Summary:may_reach_text(text)
-   local is_found = false
-   local function look(_, code) is_found = is_found or bytecode.has_constant(code, text) end
-   for value in pairs(self:reach()) do
-      if not is_found and library.is_of_script(value) then bytecode.each_function(value, look) end
-   end
-   return is_found or not self.reaches_all
 end
 
 return M

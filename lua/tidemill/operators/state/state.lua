@@ -187,14 +187,14 @@ end
 ---@param how table? is_frank: the function updates each table that it changed;
 ---   is_quiet: nobody sees it if a call runs twice; has_timers; migration: brings old states into
 ---   their present form (migration.lua); outer: what the function can reach, tame or not;
----   check_unsaved: of unsaved.lua
+---   check_unsaved, check_missing: of unsaved.lua
 ---@return function begin(groups, i, last, key): returns the state object for the key of group i.
 ---   `last` is the group whose state the object holds
 ---@return function save(i): returns whether the object holds the state of group i now
 ---@return function forget()
 function M.make(rt, shared, captured, how)
    how = how or NONE
-   local is_frank, has_timers = how.is_frank, how.has_timers
+   local is_frank, has_timers, check_missing = how.is_frank, how.has_timers, how.check_missing
    local ctl, trial, kept = shared.control, shared.trial, make_kept(shared.control)
    local call = shared.input.call
    local is_tame = captured and true or false
@@ -298,6 +298,7 @@ function M.make(rt, shared, captured, how)
    local function put(g, i, is_same)
       if trial.is_open == 0 and not state.changed then
          if is_same then keep(g, i, g.state, held) end
+         if check_missing and not state.is_there then check_missing() end
       elseif is_due(g, i) or not may_wait(is_same) then
          write(g, i)
       elseif trial.is_open == 0 then

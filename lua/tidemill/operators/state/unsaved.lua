@@ -42,25 +42,20 @@ function M.make(label, buffer, state_of)
    end
 end
 
---- Whether a function writes into tables, gets its state, and can reach no call of update().
----@param known tidemill.Summary
----@return boolean
-local function never_updates(known)
-   if not (known:effects().changes_tables and known:mentions("get")) then return false end
-   return not known:may_reach_text("update")
-end
-
---- Like M.make, for an operator. A function that never updates has no state to compare with, so it
---- gets the warning at once.
+--- Make the checks of an operator. There are none if a comment says that the loss is meant.
 ---@param linker table
 ---@param node table
----@return (fun(group: table, value: table))? check nil if a comment says that the loss is meant
+---@return (fun(group: table, value: table))? check of M.make
+---@return function? check_missing for the calls that have found no state, and have stored none
 function M.watch(linker, node)
    local plan, info = linker.plan, debug.getinfo(node.fn, "S")
    if ignored.in_file(plan.files, "T119", info.source:sub(2), info.linedefined) then return nil end
    local label = plan.operators[node.id].label
-   if not node.initial and never_updates(linker.summary_of(node.fn)) then warn(label) end
-   return M.make(label, linker.value, linker.runtime.state_of)
+   local may_lose = linker.summary_of(node.fn):may_lose_default(node.state_argument)
+   return M.make(label, linker.value, linker.runtime.state_of), may_lose and function()
+      if may_lose then warn(label) end
+      may_lose = false
+   end or nil
 end
 
 return M

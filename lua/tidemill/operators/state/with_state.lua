@@ -36,10 +36,11 @@ local function make_state(linker, node)
    local made, known = {}, linker.summary_of(node.fn)
    local captured, is_quiet
    if summary.may_optimize(node) then captured, is_quiet = known:tame() end
+   local check_unsaved, check_missing = unsaved.watch(linker, node)
    made.begin, made.save, made.forget = state.make(linker.runtime, linker, captured or false, {
       is_frank = captured and known:commits(PROTOCOL), is_quiet = is_quiet,
       has_timers = node.has_timers, migration = migration.of(linker, node), outer = known:reach(),
-      check_unsaved = unsaved.watch(linker, node),
+      check_unsaved = check_unsaved, check_missing = check_missing,
    })
    return made
 end

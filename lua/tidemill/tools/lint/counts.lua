@@ -245,7 +245,7 @@ end
 local function is_written_next(step, slot)
    local list = step.lists[step.frame]
    for at in pairs(flow.reached(list, step.ins.at + 1, function(ins)
-      return not (ins.op == "TSETV" and ins.slot == slot and ins.c == step.ins.a)
+      return not (ins.op == "TSETV" and list[ins.at].slot == slot and ins.c == step.ins.a)
    end)) do
       if list[at].first == step.ins.a or bytecode.returns(list[at]) then return false end
    end
