@@ -6,121 +6,166 @@ local given = require "tidemill.analysis.given"
 
 local M = {}
 
---- Whether a site, or one in the functions that it calls, passes a test.
----@param site tidemill.Site
----@param test fun(site: tidemill.Site): boolean?
----@param seen table<tidemill.Frame, true>
----@return boolean
-local function does(site, test, seen)
-   if test(site) then return true end
-   for _, frame in pairs(site.ins.op ~= "FNEW" and site.called or {}) do
-      local sites = not seen[frame] and frame.sites or {}
-      seen[frame] = true
-      for _, inner in ipairs(sites) do
-         if does(inner, test, seen) then return true end
+---@class tidemill.DefaultSearch
+---@field lent table<tidemill.Object, true> the state, and its members
+---@field methods table<string, tidemill.Object> of the state object
+---@field known table<function, table> answers by question and subject
+local Search = {}
+Search.__index = Search
+
+--- Make a method that keeps its answers. Within a recursion, the answer is false.
+---@param ask fun(self: tidemill.DefaultSearch, subject: any): any
+---@return fun(self: tidemill.DefaultSearch, subject: any): any
+local function remembered(ask)
+   return function(self, subject)
+      self.known[ask] = self.known[ask] or {}
+      local known = self.known[ask]
+      if known[subject] == nil then
+         known[subject] = false
+         known[subject] = ask(self, subject) or false
       end
+      return known[subject]
+   end
+end
+
+--- Whether a method says yes for one of the helpers that a site calls.
+---@param site tidemill.Site
+---@param ask fun(self: tidemill.DefaultSearch, frame: tidemill.Frame): any
+---@return boolean
+function Search:any_helper(site, ask)
+   for _, frame in pairs(site.ins.op ~= "FNEW" and site.called or {}) do
+      if ask(self, frame) then return true end
    end
    return false
 end
 
---- Whether an instruction's operands are computed from some objects.
+--- Whether a site calls a method of the state, or passes that to pcall.
 ---@param site tidemill.Site
----@param objects table<tidemill.Object, true>
----@param seen table<tidemill.Site, true>
+---@param name string
 ---@return boolean
-local function rests_on(site, objects, seen)
-   seen[site] = true
+function Search:calls(site, name)
+   for _, objects in ipairs(site.ins.op:find("^CALL") and site.operands or {}) do
+      if objects[self.methods[name] or false] then return true end
+   end
+   return false
+end
+
+--- Whether a site's operands are computed from the state.
+Search.rests_on_state = remembered(function(self, site)
    for _, register in ipairs(site.ins.reads) do
       for _, origin in ipairs(flow.origins(site.frame.list, site.ins, register)) do
          local from = site.frame.sites[origin.at]
          local values = from and from.results[1] or not from and site.frame.arguments[origin.a + 1]
-         if given.has_any(values or {}, objects) then return true end
-         if from and not seen[from] and rests_on(from, objects, seen) then return true end
+         if given.has_any(values or {}, self.lent) or from and self:rests_on_state(from) then
+            return true
+         end
       end
    end
-   return false
-end
+end)
 
----@class tidemill.DefaultSearch
----@field lent table<tidemill.Object, true> the state, and its members
----@field changes fun(site: tidemill.Site): boolean? a table that is the state or a default
----@field stores fun(site: tidemill.Site): boolean?
----@field commits fun(site: tidemill.Site): boolean? it stores or removes the state
+--- The instructions of a frame from which an update can be reached; false if there are none.
+Search.before_update = remembered(function(self, frame)
+   local updates = {}
+   for at, site in ipairs(frame.sites) do
+      local stores = self:calls(site, "update") or self:any_helper(site, self.before_update)
+      updates[#updates + 1] = stores and at or nil
+   end
+   return updates[1] and flow.reaching(frame.list, updates)
+end)
 
---- The one way of a branch that can store the state, if something else than the state decides. That
---- may be a flag of the change. If it is not, a state gets stored, and a worker sees the next loss.
----@param search tidemill.DefaultSearch
+--- What a test is about:
+---
+---     "flag"    a variable that the function sets to true or false
+---     "limit"   whether the state has reached a limit: `#s >= 3`
+---     "state"   anything else of the state, which may tell that nothing has changed: `#s > 0`
+---     "other"
+Search.subject_of = remembered(function(self, site)
+   local ins = site.ins
+   local is_limit = ins.op:find("^IS[LG]") or ins.op:find("N$") and ins.literal ~= 0
+   for _, register in ipairs(ins.reads) do
+      for _, origin in ipairs(flow.origins(site.frame.list, ins, register)) do
+         if origin.op == "KPRI" and not self:rests_on_state(site) then return "flag" end
+         is_limit = is_limit and bytecode.short_of(origin) ~= 0
+      end
+   end
+   if not self:rests_on_state(site) then return "other" end
+   return is_limit and "limit" or "state"
+end)
+
+--- Whether a site updates or removes the state, on each path through its helpers.
+Search.commits = remembered(function(self, site)
+   if self:calls(site, "update") or self:calls(site, "remove") then return true end
+   return site.ins.op ~= "FNEW" and next(site.called) and not self:any_helper(site, self.may_skip)
+end)
+
+--- Whether a way of a branch is taken after a change. A test that may tell whether there was a
+--- change is assumed to lead to the update.
 ---@param site tidemill.Site
----@return integer? at
-local function storing_way(search, site)
-   local is_test = site.ins.op:find("^IS") and not site.ins.goal
-   if not is_test or rests_on(site, search.lent, {}) then return nil end
-   local list, stores = site.frame.list, {}
-   for way = 1, 2 do
-      for at in pairs(flow.reached(list, site.ins.at + way)) do
-         stores[way] = stores[way] or does(site.frame.sites[at], search.stores, {})
-      end
+---@param to integer
+---@param unchanged table<integer, true>? what can run without the change; by default, all
+---@return boolean
+function Search:may_go(site, to, unchanged)
+   local ins, before = site.ins, self:before_update(site.frame)
+   if not (before and before[ins.at] and ins.op:find("^IS")) or ins.goal then return true end
+   local subject = self:subject_of(site)
+   if subject == "limit" or subject ~= "state" and unchanged and not unchanged[ins.at] then
+      return true
    end
-   if stores[1] == stores[2] then return nil end
-   return site.ins.at + (stores[1] and 1 or 2)
+   return subject ~= "flag" and before[to] == true
 end
 
----@param search tidemill.DefaultSearch
+--- Whether a frame may return without a commit, after one of its instructions.
 ---@param frame tidemill.Frame
+---@param from integer
+---@param unchanged table<integer, true>?
 ---@return boolean
-local function loses_in(search, frame)
-   local list, commits, ways = frame.list, {}, {}
-   for at, site in ipairs(frame.sites) do commits[at] = does(site, search.commits, {}) end
-   local function is_unstored(ins, to)
-      if ways[ins] == nil then ways[ins] = storing_way(search, frame.sites[ins.at]) or false end
-      return not commits[ins.at] and (ways[ins] or to) == to
-   end
-   for from in pairs(flow.reached(list, 1, function(ins) return not commits[ins.at] end)) do
-      local changes = does(frame.sites[from], search.changes, {})
-      for at in pairs(changes and flow.reached(list, from, is_unstored) or {}) do
-         if bytecode.returns(list[at]) and not commits[at] then return true end
-      end
+function Search:may_return(frame, from, unchanged)
+   for at in pairs(flow.reached(frame.list, from, function(ins, to)
+      local site = frame.sites[ins.at]
+      return not self:commits(site) and self:may_go(site, to, unchanged)
+   end)) do
+      if bytecode.returns(frame.list[at]) and not self:commits(frame.sites[at]) then return true end
    end
    return false
 end
 
----@param frames tidemill.Frame[]
----@param argument integer of the state object
----@return tidemill.DefaultSearch
-local function new_search(frames, argument)
-   local lent, methods = {}, frames[1].arguments[argument][1].members
-   for object, n in pairs(given.objects(frames)) do
-      lent[object] = n == argument and not object.argument or nil
-   end
-   local function calls(site, name)
-      return given.called_argument(site) and site.operands[1][methods[name] or false]
-   end
-   return {
-      lent = lent,
-      stores = function(site) return calls(site, "update") end,
-      commits = function(site) return calls(site, "update") or calls(site, "remove") end,
-      changes = function(site)
-         local change, kinds = site.change, {}
-         if not change or (change.effect or {}).key == "metatable" then return false end
-         for _, target in ipairs(change.targets) do kinds[lent[target] or false] = true end
-         return kinds[true] and kinds[false]
-      end,
-   }
+Search.may_skip = remembered(function(self, frame) return self:may_return(frame, 1) end)
+
+--- Whether a site changes a table that is the state in some calls, and a default in others.
+---@param site tidemill.Site
+---@return boolean?
+function Search:changes(site)
+   local change, kinds = site.change, {}
+   if not change or (change.effect or {}).key == "metatable" then return false end
+   for _, target in ipairs(change.targets) do kinds[self.lent[target] or false] = true end
+   return kinds[true] and kinds[false]
 end
 
---- It looks into the function, and into the helpers that store or remove the state themselves.
+--- Whether a frame may change a default, and return without a commit before or after that.
+Search.loses = remembered(function(self, frame)
+   local open = flow.reached(frame.list, 1, function(ins)
+      return not self:commits(frame.sites[ins.at])
+   end)
+   for at in pairs(self:may_return(frame, 1, {}) and open or {}) do
+      local site = frame.sites[at]
+      if self:changes(site) or self:any_helper(site, self.loses) then
+         local unchanged = flow.reached(frame.list, 1, function(ins) return ins.at ~= at end)
+         if self:may_return(frame, at, unchanged) then return true end
+      end
+   end
+end)
+
 ---@param frames tidemill.Frame[]
 ---@param argument integer of the state object
 ---@return boolean
 function M.may_be_lost(frames, argument)
-   if not (frames[1] and frames[1].arguments[argument]) then return false end
-   local search = new_search(frames, argument)
-   for i, frame in ipairs(frames) do
-      local decides = i == 1
-      for _, site in ipairs(frame.sites) do decides = decides or search.commits(site) == true end
-      if decides and loses_in(search, frame) then return true end
+   local objects = frames[1] and frames[1].arguments[argument]
+   if not objects then return false end
+   local self = setmetatable({ lent = {}, methods = objects[1].members, known = {} }, Search)
+   for object, n in pairs(given.objects(frames)) do
+      self.lent[object] = n == argument and not object.argument or nil
    end
-   return false
+   return self:loses(frames[1])
 end
 
 return M

@@ -59,6 +59,19 @@ local function flow_of(list)
    return list.flow
 end
 
+--- The instructions from which one of some others can run, and those.
+---@param list tidemill.Instruction[]
+---@param goals integer[]
+---@return table<integer, true>
+function M.reaching(list, goals)
+   local before, set, waiting = flow_of(list).before, {}, table.move(goals, 1, #goals, 1, {})
+   for _, at in ipairs(waiting) do
+      for _, from in ipairs(set[at] and {} or before[at]) do waiting[#waiting + 1] = from.at end
+      set[at] = true
+   end
+   return set
+end
+
 --- What stands for the writer of a parameter: an instruction "PARAM" with the number 0.
 ---@param list tidemill.Instruction[]
 ---@param register integer

@@ -296,4 +296,16 @@ function Summary:mentions(text)
    return is_dumped and code:find(text, 1, true) ~= nil
 end
 
+--- Whether it, or any function of the script that it can reach, may have a text as a constant.
+---@param text string
+---@return boolean
+function Summary:may_reach_text(text)
+   local is_found = false
+   local function look(_, code) is_found = is_found or bytecode.has_constant(code, text) end
+   for value in pairs(self:reach()) do
+      if not is_found and library.is_of_script(value) then bytecode.each_function(value, look) end
+   end
+   return is_found or not self.reaches_all
+end
+
 return M

@@ -22,8 +22,14 @@ for is_lost, bodies in pairs {
       "if e.ok then add(s, e) else state:remove() end", "s.n = 1 if e.ok then state:remove() end",
       "s.n = (s.n or 0) + 1 local m = e.m or 2 if s.n > m then save(state, s) end",
       "add(s, e) if e.ok and #s > 2 then state:update(s) end",
+      "s.n = 1 if e.ok then state:update(s) end",
+      "local function flush() if #s > 2 then state:remove() end end add(s, e) flush()",
    },
    [false] = {
+      "if e.ok then add(s, e) end if #s > 0 then state:update(s) end",
+      "local function try(t) if e.ok then t.n = 1 return true end end \z
+         if try(s) then state:update(s) end",
+      "local old = s.n s.n = e.ok if s.n ~= old then state:update(s) end",
       "add(s, e) return state:update(s)", "state:update(s) add(s, e)", "add(s, e) save(state, s)",
       "local r = {} r.n = #s return r", "if e.ok then add(s, e) state:update(s) end",
       "local dirty if e.ok then add(s, e) dirty = true end if dirty then state:update(s) end",

@@ -12,8 +12,13 @@ local WARNING = "%s: its function changes the table from state:get() and does no
    .. "state:update, so the change is lost; call state:update on that path, or change a mill.copy "
    .. "(if it is meant, add -- lint: ignore T119 to the function's first line)"
 
+local IN_DOUBT = "%s: its function may change its default for a missing state on a path that does "
+   .. "not call state:update, and such a change is lost; call state:update on that path "
+   .. "(if it is meant, add -- lint: ignore T119 to the function's first line)"
+
+---@param form string
 ---@param label string
-local function warn(label) doubts.say(WARNING:format(label), WARNING:format(label)) end
+local function warn(form, label) doubts.say(form:format(label), form:format(label)) end
 
 --- Make the check for the calls that have read a table, and have not updated it.
 ---@param label string of the operator
@@ -38,24 +43,38 @@ function M.make(label, buffer, state_of)
       if hash == C.mill_hash(stored.ptr, stored.len) then return end
       if hash == hash_of(state_of(group)) then return end -- equal tables may be stored differently
       is_said = true
-      warn(label)
+      warn(WARNING, label)
    end
 end
 
---- Make the checks of an operator. There are none if a comment says that the loss is meant.
+--- Whether a function writes into tables, gets its state, and can reach no call of update().
+---@param known tidemill.Summary
+---@return boolean
+local function never_updates(known)
+   if not (known:effects().changes_tables and known:mentions("get")) then return false end
+   return not known:may_reach_text("update")
+end
+
+--- Like M.make, for an operator. A function that never updates has no state to compare with, so it
+--- gets the warning at once.
 ---@param linker table
 ---@param node table
----@return (fun(group: table, value: table))? check of M.make
+---@return (fun(group: table, value: table))? check nil if a comment says that the loss is meant
 ---@return function? check_missing for the calls that have found no state, and have stored none
 function M.watch(linker, node)
    local plan, info = linker.plan, debug.getinfo(node.fn, "S")
    if ignored.in_file(plan.files, "T119", info.source:sub(2), info.linedefined) then return nil end
-   local label = plan.operators[node.id].label
-   local may_lose = linker.summary_of(node.fn):may_lose_default(node.state_argument)
-   return M.make(label, linker.value, linker.runtime.state_of), may_lose and function()
-      if may_lose then warn(label) end
-      may_lose = false
-   end or nil
+   local label, known = plan.operators[node.id].label, linker.summary_of(node.fn)
+   local check, is_said = M.make(label, linker.value, linker.runtime.state_of), false
+   if not node.initial and never_updates(known) then
+      warn(WARNING, label)
+   elseif known:may_lose_default(node.state_argument) then
+      return check, function()
+         if not is_said then warn(IN_DOUBT, label) end
+         is_said = true
+      end
+   end
+   return check
 end
 
 return M

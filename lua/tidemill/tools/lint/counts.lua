@@ -5,25 +5,33 @@ local accesses = require "tidemill.tools.lint.accesses"
 local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local flow = require "tidemill.analysis.flow"
+local given = require "tidemill.analysis.given"
 local library = require "tidemill.analysis.library"
 
 local M = {}
 
 local DEPTH_MAX = 8 -- steps of a computation that are followed
 
----@class tidemill.Step a marked instruction in a call
+---@class tidemill.Step an instruction of accesses.lua, and the frame in which it runs
 ---@field lists tidemill.Accesses
 ---@field frame tidemill.Frame
 ---@field ins table
 ---@field register integer? in which it has made a value
 
---- Whether no round of a loop skips a write, or breaks.
+---@param list table[]
+---@param head table
+---@return table last instruction of the loop
+local function end_of(list, head)
+   return list[head.op == "FORI" and head.goal - 1 or head.at + 1]
+end
+
+--- Whether each round of a loop makes a write, and the loop has no break.
 ---@param list table[]
 ---@param head table
 ---@param write table
 ---@return boolean
 function M.is_in_each_round(list, head, write)
-   local last = list[head.op == "FORI" and head.goal - 1 or head.at + 1]
+   local last = end_of(list, head)
    local skips = accesses.reached(list, last.goal, function(ins)
       return not (ins.write and ins.slot == write.slot or ins.callee == error)
    end)[last.at]
@@ -58,6 +66,27 @@ local function passes_of(from, register)
    return passes
 end
 
+--- Whether a register is a local that a closure assigns to, or a copy of one.
+---@param read {frame: tidemill.Frame, ins: table, register: integer}
+---@return boolean
+local function is_shared(read)
+   local list = read.frame.list
+   local _, register = flow.origin(list, list[read.ins.at], read.register)
+   for _, shared in ipairs(read.frame.shared) do
+      local is_in_scope = shared.from <= read.ins.at and read.ins.at <= shared.to
+      if is_in_scope and shared.register == register then return true end
+   end
+   return false
+end
+
+--- What stands for a value that is not followed. An instruction keeps it, so its name stays unique.
+---@param ins table
+---@return table
+local function unknown_at(ins)
+   ins.unknown = ins.unknown or { op = "UNKNOWN", at = ins.at }
+   return ins.unknown
+end
+
 --- What may have made the value that an instruction finds in a register.
 ---@param at tidemill.Step
 ---@param register integer
@@ -66,8 +95,8 @@ local function sources_of(at, register)
    local found, seen, lists = {}, {}, at.lists
    local reads = { { frame = at.frame, ins = at.ins, register = register } }
    for _, read in ipairs(reads) do
-      local list, origins, written = lists[read.frame], { read.ins }, read.ins.a
-      if read.register then
+      local list, origins, written = lists[read.frame], { unknown_at(read.ins) }, 0
+      if read.register and not is_shared(read) then
          origins = flow.origins(list, read.ins, read.register)
          written = select(2, flow.origin(list, read.ins, read.register))
       end
@@ -97,6 +126,24 @@ local function is_changed_later(step, register)
    return false
 end
 
+--- Whether no function sets the member that a step reads, or changes the table in it.
+---@param step tidemill.Step
+---@return boolean
+local function is_steady(step)
+   local get = step.frame.sites[step.ins.at]
+   for frame in pairs(step.lists) do
+      for _, site in ipairs(frame.sites) do
+         local targets = site.change and site.change.targets
+         local may_be_same = (site.ins.constant or step.ins.constant) == step.ins.constant
+         if targets and (given.has_any(get.results[1] or {}, targets)
+            or may_be_same and given.has_any(get.operands[1], targets)) then
+            return false
+         end
+      end
+   end
+   return true
+end
+
 --- If a step gives the same value for the same operands: its name, and their registers.
 ---@param step tidemill.Step
 ---@return string?
@@ -104,7 +151,7 @@ end
 local function operation_of(step)
    local ins = step.ins
    if ins.op == "LEN" and not is_changed_later(step, ins.d) then return "LEN", ins.reads end
-   if ins.op == "TGETS" or ins.op == "TGETB" or ins.op:find("VN$") then
+   if ins.op:find("^TGET[SB]") and is_steady(step) or ins.op:find("VN$") then
       return ins.op .. (ins.constant or ins.literal or ins.c), ins.reads
    end
    if library.effect_of(ins.callee).gives_least then return "min", { unpack(ins.reads, 2) } end
@@ -196,46 +243,60 @@ end
 ---@param head tidemill.Step
 ---@return boolean
 local function is_inside(step, head)
-   local at, ins = step --[[@as table?]], head.ins
+   local at = step --[[@as table?]]
    while at and at.frame ~= head.frame do at = at.frame.caller end
-   local last = head.frame.list[ins.op == "FORI" and ins.goal - 1 or ins.at + 1]
+   local last = end_of(head.frame.list, head.ins)
    return at ~= nil and last.goal <= at.ins.at and at.ins.at < last.at
 end
 
---- The loop by whose variable a write fills each position.
+---@class tidemill.Fill a loop by whose variable a write fills each position
+---@field head tidemill.Step
+---@field write table
+---@field count string
+---@field first integer
+---@field rises boolean
+
 ---@param write tidemill.Step
----@return tidemill.Step? head
----@return string? count
----@return integer? first
-local function loop_of(write)
+---@return tidemill.Fill?
+local function fill_of(write)
    local head, other = unpack(write.ins.op == "TSETV" and sources_of(write, write.ins.c) or {})
    if not head or other or head.frame ~= write.frame then return nil end
    local count, first = count_of(head)
-   if count and M.is_in_each_round(write.lists[write.frame], head.ins, write.ins) then
-      return head, count, first
+   if not (count and first and M.is_in_each_round(write.lists[write.frame], head.ins, write.ins))
+   then
+      return nil
    end
-   return nil
+   local rises = head.ins.op ~= "FORI" or range_of(head) ~= head.ins.a
+   return { head = head, write = write.ins, count = count, first = first, rises = rises }
 end
 
---- The heads of the loops that replace all that a write has left, up to a register of a reader.
+---@param fill tidemill.Fill
 ---@param reader tidemill.Step
----@param register integer
----@param write table
----@return table<table, true>
-function M.fillers(reader, register, write)
-   local heads, bounds = {}, {}
+---@param bounds table<string|table, true> of the reader's positions
+---@return boolean?
+local function covers(fill, reader, bounds)
+   if is_inside(reader, fill.head) then return fill.rises and bounds[fill.head.ins] end
+   return bounds[fill.count]
+end
+
+--- The loops that fill each position that a reader reads. The instructions keep the answers.
+---@param reader tidemill.Step
+---@param register integer with the highest position
+---@return tidemill.Fill[]
+function M.fills_for(reader, register)
+   if reader.ins.fills_for then return reader.ins.fills_for end
+   local found, bounds = {}, {}
    add_bounds(bounds, sources_of(reader, register), 0)
-   for frame, list in pairs(reader.lists) do
+   for frame, list in pairs(reader.lists --[[@as table<tidemill.Frame, table[]>]]) do
       for _, ins in ipairs(list) do
-         if ins.write and ins.slot == write.slot then
-            local head, count, first = loop_of { lists = reader.lists, frame = frame, ins = ins }
-            if head and (first <= 1 or ins == write) then
-               heads[head.ins] = bounds[is_inside(reader, head) and head.ins or count]
-            end
+         if ins.write and ins.fill == nil then
+            ins.fill = fill_of { lists = reader.lists, frame = frame, ins = ins } or false
          end
+         found[#found + 1] = ins.fill and covers(ins.fill, reader, bounds) and ins.fill or nil
       end
    end
-   return heads
+   reader.ins.fills_for = found
+   return found
 end
 
 --- Whether each path from `n = n + 1` writes position n, before it counts again or returns.
@@ -270,19 +331,28 @@ local function is_written_above(step, slot, op, key)
    return false
 end
 
+---@param step tidemill.Step
+---@param slot string
+---@param count integer
+---@return boolean
+local function is_filled_above(step, slot, count)
+   for position = 1, count do
+      if not is_written_above(step, slot, "TSETB", position) then return false end
+   end
+   return true
+end
+
 --- Whether a register is a counter of the positions that the call has filled.
 ---@param step tidemill.Step
 ---@param register integer
 ---@param slot string of the list's positions
 ---@param ahead 0|1 1: the counter is the next free position
----@param taken table<table, integer> `ahead` for the instructions that are being asked about
+---@param taken table<table, integer> the instructions met so far, with their `ahead`; it ends loops
 ---@return boolean
 local function is_counter(step, register, slot, ahead, taken)
    local function holds(from)
       local ins, literal = from.ins, bytecode.short_of(from.ins)
-      if literal then
-         return literal <= ahead or is_written_above(from, slot, "TSETB", literal - ahead)
-      end
+      if literal then return is_filled_above(from, slot, literal - ahead) end
       if ins.op == "ADDVN" and ins.literal == 1 then
          return (is_written_next(from, slot) or ahead == 1
             and is_written_above(from, slot, "TSETV", ins.b))

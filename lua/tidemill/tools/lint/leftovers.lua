@@ -111,14 +111,27 @@ local function reads_blindly(reader, write)
    return not (limit and counts.is_counted(reader, limit, write))
 end
 
+--- The heads of the loops that replace all that a reader could see of a write.
+---@param step tidemill.Step of the reader
+---@param write table
+---@return table<table, true>
+local function fillers_of(step, write)
+   local fillers, limit = {}, limit_of(step.ins)
+   for _, fill in ipairs(limit and counts.fills_for(step, limit) or {}) do
+      if fill.write == write or fill.write.slot == write.slot and fill.first <= 1 then
+         fillers[fill.head.ins] = true
+      end
+   end
+   return fillers
+end
+
 --- Whether a call may come to a reader before it has replaced what a write has left.
 ---@param step tidemill.Step of the reader
 ---@param own table[] the list of the write
 ---@param write table
 ---@return boolean
 local function is_exposed(step, own, write)
-   local lists, reader, limit = step.lists, step.ins, limit_of(step.ins)
-   local fillers = limit and counts.fillers(step, limit, write) or {}
+   local lists, reader, fillers = step.lists, step.ins, fillers_of(step, write)
    local named, start = reader.op == "TGETB" and reader or write, even_start(own, write)
    local function meets(_, ins, _, in_helper) return ins == reader or in_helper ~= nil end
    local function empties(list, ins)

@@ -32,6 +32,10 @@ for reads_more, bodies in pairs {
       "local s = 0 for i = 1, e.m do t[i] = e.n s = s + (t[e.m] or 0) end return s",
       "for _, xs in ipairs { e.xs } do for i = 1, #xs do t[i] = xs[i] end return sum(e.m) end",
       "local xs = { unpack(e.xs) } for i = 1, #xs do t[i] = 1 end xs[#xs + 1] = 0 return sum(#xs)",
+      "t[1] = e.n if e.n > 1 then t[2] = 1 end t[3] = e.n return sum(3)",
+      "local r = { n = e.n } for i = 1, r.n do t[i] = 1 end r.n = e.m return sum(r.n)",
+      "local n = e.n local function up() n = e.m end " .. FILL .. "up() return sum(n)",
+      "local s = 0 for i = e.m, 1, -1 do t[i] = e.n s = s + sum(i) end return s",
    },
    [false] = {
       "local n = 1 for i = 1, e.n do t[n] = e.xs[i] n = n + 1 end return sum(n - 1)",
