@@ -24,14 +24,17 @@ local BUILDS = set_of "TGETS TNEW TDUP TSETS TSETB KSTR KSHORT KNUM KPRI KNIL KC
    NOT UNM ADDVV SUBVV MULVV DIVVV ADDVN SUBVN MULVN DIVVN IST ISF ISTC ISFC JMP"
 
 --- The instructions that may read what one has made, or a copy of it.
----@param list tidemill.Instruction[]
+---@param list table the instructions, which keep the answers; the caller must not change those
 ---@param writer tidemill.Instruction
 ---@return tidemill.Reader[] readers a closure that captures the value has the operand 0
 function M.readers(list, writer)
+   if list.readers then return list.readers[writer] or {} end
    local found = {}
    local function note(ins, operand, register)
+      local reader = { ins = ins, operand = operand }
       for _, origin in ipairs(register and flow.origins(list, ins, register) or {}) do
-         if origin == writer then found[#found + 1] = { ins = ins, operand = operand } end
+         found[origin] = found[origin] or {}
+         table.insert(found[origin], reader)
       end
    end
    for _, ins in ipairs(list) do
@@ -40,7 +43,8 @@ function M.readers(list, writer)
          note(ins, 0, from.register)
       end
    end
-   return found
+   list.readers = found
+   return found[writer] or {}
 end
 
 ---@param list tidemill.Instruction[]

@@ -82,6 +82,20 @@ function M.parameter(list, register)
    return known[register]
 end
 
+--- The union of two lists that are in the order of the code. It may be one of them.
+---@param a tidemill.Instruction[]
+---@param b tidemill.Instruction[]
+---@return tidemill.Instruction[]
+local function united(a, b)
+   if a == b or not a[1] then return b end
+   local all, i = {}, 1
+   for _, ins in ipairs(b) do
+      while a[i] and a[i].at < ins.at do all[#all + 1], i = a[i], i + 1 end
+      if a[i] ~= ins then all[#all + 1] = ins end
+   end
+   return table.move(a, i, #a, #all + 1, all)
+end
+
 --- The instructions that may have been the last to write a register before another one.
 ---@param list tidemill.Instruction[]
 ---@param ins tidemill.Instruction
@@ -93,16 +107,17 @@ function M.writers(list, ins, register)
    local found, waiting, seen = {}, { ins.at }, { [ins.at] = true }
    while waiting[1] do
       local to = table.remove(waiting)
-      if to == 1 then found[#found + 1] = M.parameter(list, register) end
-      for _, from in ipairs(flow.before[to]) do
+      local known = flow.writers[to * 256 + register] -- or each read would walk the whole function
+      if known then found = united(found, known) end
+      if to == 1 then found = united(found, { M.parameter(list, register) }) end
+      for _, from in ipairs(known and {} or flow.before[to]) do
          if overwrites(from, register, to) then
-            found[#found + 1] = from
+            found = united(found, { from })
          elseif not seen[from.at] then
             seen[from.at], waiting[#waiting + 1] = true, from.at
          end
       end
    end
-   table.sort(found, function(a, b) return a.at < b.at end)
    flow.writers[key] = found
    return found
 end
