@@ -102,34 +102,35 @@ end)
 --- change is assumed to lead to the update.
 ---@param site tidemill.Site
 ---@param to integer
----@param unchanged table<integer, true>? what can run without the change; by default, all
+---@param is_changed boolean the site is reached only after the change
 ---@return boolean
-function Search:may_go(site, to, unchanged)
+function Search:may_go(site, to, is_changed)
    local ins, before = site.ins, self:before_update(site.frame)
    if not (before and before[ins.at] and ins.op:find("^IS")) or ins.goal then return true end
    local subject = self:subject_of(site)
-   if subject == "limit" or subject ~= "state" and unchanged and not unchanged[ins.at] then
-      return true
-   end
+   if subject == "limit" or subject ~= "state" and is_changed then return true end
    return subject ~= "flag" and before[to] == true
 end
 
 --- Whether a frame may return without a commit, after one of its instructions.
 ---@param frame tidemill.Frame
 ---@param from integer
----@param unchanged table<integer, true>?
+---@param past integer the instructions from `from` to before this one run only after the change
+---@param safe table<integer, true> the instructions from which an earlier search has found no way
 ---@return boolean
-function Search:may_return(frame, from, unchanged)
+function Search:may_return(frame, from, past, safe)
    for at in pairs(flow.reached(frame.list, from, function(ins, to)
-      local site = frame.sites[ins.at]
-      return not self:commits(site) and self:may_go(site, to, unchanged)
+      local site, is_changed = frame.sites[ins.at], from <= ins.at and ins.at < past
+      if safe[ins.at] and not is_changed or self:commits(site) then return false end
+      return self:may_go(site, to, is_changed)
    end)) do
       if bytecode.returns(frame.list[at]) and not self:commits(frame.sites[at]) then return true end
+      safe[at] = true
    end
    return false
 end
 
-Search.may_skip = remembered(function(self, frame) return self:may_return(frame, 1) end)
+Search.may_skip = remembered(function(self, frame) return self:may_return(frame, 1, 1, {}) end)
 
 --- Whether a site changes a table that is the state in some calls, and a default in others.
 ---@param site tidemill.Site
@@ -146,12 +147,15 @@ Search.loses = remembered(function(self, frame)
    local open = flow.reached(frame.list, 1, function(ins)
       return not self:commits(frame.sites[ins.at])
    end)
-   for at in pairs(self:may_return(frame, 1, {}) and open or {}) do
-      local site = frame.sites[at]
-      if self:changes(site) or self:any_helper(site, self.loses) then
-         local unchanged = flow.reached(frame.list, 1, function(ins) return ins.at ~= at end)
-         if self:may_return(frame, at, unchanged) then return true end
+   local safe, goals = {}, {} -- the goals of the jumps that pass over the instruction in hand
+   for at, site in ipairs(frame.sites) do
+      goals[at] = nil
+      if open[at] and (self:changes(site) or self:any_helper(site, self.loses)) then
+         local past = #frame.sites + 1
+         for goal in pairs(goals) do past = math.min(past, goal) end
+         if self:may_return(frame, at, past, safe) then return true end
       end
+      if (site.ins.goal or 0) > at then goals[site.ins.goal] = true end
    end
 end)
 

@@ -70,7 +70,7 @@ end
 ---@return {passes: boolean?, reads: boolean?, counts: boolean?} the last two are about the field
 local function use_of_holder(fetch, change)
    local get, use = fetch.site, {}
-   for at in pairs(flow.reached(get.frame.list, change.at)) do
+   flow.reached(get.frame.list, change.at, function(_, at)
       local site = get.frame.sites[at]
       for _, set in ipairs(at > change.at and site.operands or {}) do
          if set[fetch.holder] and site.ins.op ~= "TGETS" then
@@ -79,7 +79,8 @@ local function use_of_holder(fetch, change)
             use[is_counted(site) and "counts" or "reads"] = true
          end
       end
-   end
+      return not use.reads -- which decides alone
+   end)
    return use
 end
 
@@ -98,11 +99,14 @@ end
 ---@param users tidemill.Instruction[]
 ---@return boolean
 local function is_used_after(get, site, users)
-   local later = flow.reached(get.frame.list, site.ins.at, function(ins) return ins ~= get.ins end)
-   for _, ins in ipairs(users) do
-      if later[ins.at] and not (ins == site.ins and site.change) then return true end
-   end
-   return false
+   local wanted, is_used = {}, false
+   for _, ins in ipairs(users) do wanted[ins.at] = not (ins == site.ins and site.change) or nil end
+   if wanted[site.ins.at] or not next(wanted) then return next(wanted) ~= nil end
+   flow.reached(get.frame.list, site.ins.at, function(ins, to)
+      is_used = is_used or ins ~= get.ins and wanted[to] == true
+      return ins ~= get.ins and not is_used
+   end)
+   return is_used
 end
 
 ---@param ins tidemill.Instruction
@@ -118,10 +122,11 @@ end
 ---@param is_used boolean the function uses the changed list
 ---@return boolean?
 local function is_for_holder(fetch, site, how, is_used)
+   if site.change and not (is_used or has_result(site.ins)) then return true end
    local use = use_of_holder(fetch, site.ins)
    if use.reads or how == "writes" and (use.passes or use.counts) then return true end
    if is_used then return false end
-   return use.passes or site.change and (not has_result(site.ins) or is_repeated(fetch, site.ins))
+   return use.passes or site.change and is_repeated(fetch, site.ins)
 end
 
 ---@param fetch tidemill.Fetch

@@ -6,6 +6,7 @@ local collections = require "tidemill.values.collections"
 local M = {}
 
 local COPIES = collections.set_of "MOV ISTC ISFC"
+local WALK_MAX = 64 -- instructions
 
 --- Whether an instruction only copies a register. ISTC and ISFC test it too.
 ---@param ins tidemill.Instruction
@@ -42,6 +43,7 @@ end
 ---@class tidemill.Flow
 ---@field before tidemill.Instruction[][] by instruction, those that can run right before it
 ---@field writers table<integer, tidemill.Instruction[]> by instruction and register
+---@field solved table<integer, tidemill.Instruction[][]> the same by register, for all instructions
 ---@field parameters table<integer, tidemill.Instruction> by register
 
 ---@param list table the instructions
@@ -55,7 +57,7 @@ local function flow_of(list)
          if before[to] then table.insert(before[to], ins) end
       end
    end
-   list.flow = { before = before, writers = {}, parameters = {} }
+   list.flow = { before = before, writers = {}, solved = {}, parameters = {} }
    return list.flow
 end
 
@@ -82,18 +84,62 @@ function M.parameter(list, register)
    return known[register]
 end
 
---- The union of two lists that are in the order of the code. It may be one of them.
+--- The union of two lists that are in the order of the code. It is `a`, if that has all.
 ---@param a tidemill.Instruction[]
 ---@param b tidemill.Instruction[]
 ---@return tidemill.Instruction[]
 local function united(a, b)
-   if a == b or not a[1] then return b end
+   if a == b or not b[1] then return a end
+   if not a[1] then return b end
    local all, i = {}, 1
    for _, ins in ipairs(b) do
       while a[i] and a[i].at < ins.at do all[#all + 1], i = a[i], i + 1 end
       if a[i] ~= ins then all[#all + 1] = ins end
    end
-   return table.move(a, i, #a, #all + 1, all)
+   table.move(a, i, #a, #all + 1, all)
+   return #all == #a and a or all
+end
+
+--- The writers of a register, by a walk back from an instruction.
+---@param list tidemill.Instruction[]
+---@param ins tidemill.Instruction
+---@param register integer
+---@return tidemill.Instruction[]? writers nil if the walk is long
+local function find_near(list, ins, register)
+   local before, found, waiting, seen = flow_of(list).before, {}, { ins.at }, { [ins.at] = true }
+   for steps, to in ipairs(waiting) do
+      if steps > WALK_MAX then return nil end
+      if to == 1 then found = united(found, { M.parameter(list, register) }) end
+      for _, from in ipairs(before[to]) do
+         if overwrites(from, register, to) then
+            found = united(found, { from })
+         elseif not seen[from.at] then
+            seen[from.at], waiting[#waiting + 1] = true, from.at
+         end
+      end
+   end
+   return found
+end
+
+--- The writers of a register before each instruction. With a walk for each read of a parameter, a
+--- long function would take quadratic time.
+---@param list tidemill.Instruction[]
+---@param register integer
+---@return tidemill.Instruction[][]
+local function solve(list, register)
+   local before, all, none = flow_of(list).before, { { M.parameter(list, register) } }, {}
+   for to = 2, #list do all[to] = none end
+   repeat
+      local has_grown = false
+      for to = 1, #list do
+         local found = to == 1 and all[1] or none
+         for _, from in ipairs(before[to]) do
+            found = united(found, overwrites(from, register, to) and { from } or all[from.at])
+         end
+         if #found > #all[to] then all[to], has_grown = found, true end
+      end
+   until not has_grown
+   return all
 end
 
 --- The instructions that may have been the last to write a register before another one.
@@ -104,19 +150,10 @@ end
 function M.writers(list, ins, register)
    local flow, key = flow_of(list), ins.at * 256 + register
    if flow.writers[key] then return flow.writers[key] end
-   local found, waiting, seen = {}, { ins.at }, { [ins.at] = true }
-   while waiting[1] do
-      local to = table.remove(waiting)
-      local known = flow.writers[to * 256 + register] -- or each read would walk the whole function
-      if known then found = united(found, known) end
-      if to == 1 then found = united(found, { M.parameter(list, register) }) end
-      for _, from in ipairs(known and {} or flow.before[to]) do
-         if overwrites(from, register, to) then
-            found = united(found, { from })
-         elseif not seen[from.at] then
-            seen[from.at], waiting[#waiting + 1] = true, from.at
-         end
-      end
+   local found = not flow.solved[register] and find_near(list, ins, register)
+   if not found then
+      flow.solved[register] = flow.solved[register] or solve(list, register)
+      return flow.solved[register][ins.at]
    end
    flow.writers[key] = found
    return found

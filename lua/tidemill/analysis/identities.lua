@@ -73,11 +73,12 @@ end
 ---@param stored table<table, true>
 ---@return string?
 local function compared_with(site, n, stored)
-   local defaults, name = add_values({}, site.operands[n]), nil
+   local defaults, name
    for _, object in ipairs(site.operands[3 - n]) do
       if not object.variable or object.may_be_scalar or not object.values[1] then return nil end
       for _, t in ipairs(object.values) do
          if not is_token(t) then return nil end
+         defaults = defaults or add_values({}, site.operands[n])
          if stored[t] or not defaults[t] then name = object.variable.name end
       end
    end
@@ -103,10 +104,13 @@ end
 ---@return string? name
 local function tested_by(site, given, stored)
    local op = site.ins.op
-   if op == "TGETV" then return may_be_given(site, 2, given) and looked_up_in(site) or nil end
+   if op == "TGETV" then
+      local name = looked_up_in(site)
+      return name and may_be_given(site, 2, given) and name or nil
+   end
    for n = 1, (op == "ISEQV" or op == "ISNEV") and 2 or 0 do
-      local name = may_be_given(site, n, given) and compared_with(site, n, stored)
-      if name then return name end
+      local name = compared_with(site, n, stored)
+      if name and may_be_given(site, n, given) then return name end
    end
    return nil
 end

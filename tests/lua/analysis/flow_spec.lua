@@ -41,3 +41,26 @@ it("a value is live until each path has overwritten it", function()
    assert.is_true(is_live "if b then a = 2 end return a")
    assert.is_false(is_live "if b then a = 2 else a = 3 end return a")
 end)
+
+it("the writers in a long function are those from which a path leads to the reader", function()
+   local list = bytecode.instructions(assert(loadstring("return function(a, b, c) while c do "
+      .. ("if c.x then a = b or a elseif c.y then break end for _ = 1, a do b = c.z end "):rep(12)
+      .. " end return a, b end"))())
+   for register = 0, 2 do
+      local function keeps(ins, to)
+         return not bytecode.writes(ins, register) or bytecode.is_test(ins) and to ~= ins.at + 1
+      end
+      local expected, found = {}, {}
+      for at, ins in ipairs(list) do
+         expected[at], found[at] = {}, {}
+         for i, writer in ipairs(flow.writers(list, ins, register)) do found[at][i] = writer.at end
+      end
+      for from = 0, #list do
+         local writes = from == 0 or bytecode.writes(list[from], register)
+         for at in pairs(writes and flow.reached(list, from + 1, keeps) or {}) do
+            table.insert(expected[at], from)
+         end
+      end
+      assert.same(expected, found)
+   end
+end)

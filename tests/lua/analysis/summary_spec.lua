@@ -115,3 +115,31 @@ it("with optimize = false, no loop depends on the code of a function", function(
       assert.equal(loops(opaque, "false"), loops(plain, "false"), chain)
    end
 end)
+
+--- The steps of the interpreter, in thousands, that the questions of a start take.
+local function work_for(line, count)
+   local f = assert(loadstring("return function(_, e, state) local s, x = state:get() or {} "
+      .. line:rep(count, " ") .. " state:update(s) end"))()
+   local known, steps, was_on = summary.of(f), 0, jit.status()
+   jit.off()
+   jit.flush()
+   debug.sethook(function() steps = steps + 1 end, "", 1000)
+   known:tame()
+   known:argument(2)
+   known:list_changes()
+   known:identity_tests()
+   known:may_lose_default(3)
+   debug.sethook()
+   if was_on then jit.on() end
+   return steps
+end
+
+for _, line in ipairs {
+   "if e.n > 1 then s.n = (s.n or 0) + 1 end", "if e.ok then s.n = 1 state:update(s) end",
+   "if e.ok then table.insert(s.xs, 1) end", "if e.ok then x = table.remove(s.xs) end",
+   "if s.n == e.n then s.m = 1 end",
+} do
+   it("the work grows with a function's length: " .. line, function()
+      assert.is_true(work_for(line, 160) < 5 * work_for(line, 40))
+   end)
+end
