@@ -7,6 +7,7 @@ local bytecode = require "tidemill.analysis.bytecode"
 local dumps = require "tidemill.analysis.dumps"
 local flow = require "tidemill.analysis.flow"
 local heap = require "tidemill.analysis.heap"
+local jutil = require "jit.util"
 local library = require "tidemill.analysis.library"
 local judge_changes = require("tidemill.analysis.targets").judge
 
@@ -16,6 +17,7 @@ local M = {}
 
 local SHARING_FROM = 2000 -- sites; with more, the calls of a function share a frame
 local SITES_MAX = 6000 -- with more, further functions are not followed
+local LENGTH_MAX = 20000 -- instructions; the frame of a longer function could fill a worker's heap
 local WORK_MAX = 1e6 -- of heap.work; after that, only the first frame finishes its pass
 local VALUES_MAX = 32 -- arguments or results; a recursion with `...` could add them without end
 local OPEN_VALUES = 4 -- stand for an unknown number of new values
@@ -159,6 +161,11 @@ end
 
 -- --- calls of the script's functions ---
 
+--- Whether a function is too long to be followed.
+---@param code tidemill.Code
+---@return boolean
+function M.is_too_long(code) return (jutil.funcinfo(code).bytecodes or 0) > LENGTH_MAX end
+
 ---@param callee tidemill.Callee
 ---@param caller tidemill.Site?
 ---@return tidemill.Frame
@@ -185,7 +192,7 @@ function Run:enter(site, callee, arguments)
    while outer and outer.frame.callee ~= callee do outer = outer.frame.caller end
    local known = site.called[callee] or outer and outer.frame
       or self.size > SHARING_FROM and callee.frame
-   if not known and self.size > SITES_MAX then
+   if not known and (self.size > SITES_MAX or M.is_too_long(callee.code)) then
       self.is_cut = true
       return nil
    end
@@ -473,6 +480,7 @@ end
 ---@return tidemill.Frame[] frames the first is that of f
 ---@return boolean is_complete otherwise a limit was reached, and they show only a part
 function M.of(f)
+   if M.is_too_long(f) then return {}, false end
    local run = setmetatable({ frames = {}, size = 0, lists = {}, callees = {}, variables = {},
       iterator = { heap.new {} }, thrown = {}, work_max = heap.work + WORK_MAX }, Run)
    heap.note(run.iterator[1], next)
