@@ -1,5 +1,6 @@
 --- What is known of a function without running it. Rooms ask this module, and see no instruction.
 --- Each answer is computed when it is asked for. In doubt, it is the one that allows no shortcut.
+local aliases = require "tidemill.analysis.aliases"
 local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local commits = require "tidemill.analysis.commits"
@@ -7,6 +8,7 @@ local defaults = require "tidemill.analysis.defaults"
 local effects = require "tidemill.analysis.effects"
 local fetched = require "tidemill.analysis.fetched"
 local flow = require "tidemill.analysis.flow"
+local frames = require "tidemill.analysis.frames"
 local identities = require "tidemill.analysis.identities"
 local lengths = require "tidemill.analysis.lengths"
 local library = require "tidemill.analysis.library"
@@ -90,6 +92,10 @@ function Summary:may_lose_default(n) return defaults.may_be_lost(self:effects().
 --- Its changes of lists in the fields of its arguments, which a view would lose.
 ---@return tidemill.ListChange[]
 function Summary:list_changes() return fetched.changes(self:effects().frames) end
+
+--- Where it puts a table into two places of an argument, and changes it later through one of them.
+---@return {argument: integer, place: tidemill.Instruction}[]
+function Summary:aliases() return aliases.find(self:effects().frames) end
 
 --- Where it compares a captured table with an argument, a part of one, or what one has lent it.
 ---@return {name: string, line: integer}[]
@@ -188,6 +194,15 @@ function Summary:reach()
    return self.reached or {}
 end
 
+--- Whether it, or a function that it can reach, is too long for the analysis.
+---@return boolean
+function Summary:is_too_long()
+   for value in pairs(self:effects().is_complete and {} or self:reach()) do
+      if library.is_of_script(value) and frames.is_too_long(value) then return true end
+   end
+   return false
+end
+
 --- Whether a function, or one written inside it, names something that prints.
 ---@param f function
 ---@return boolean
@@ -252,7 +267,7 @@ end
 ---@return boolean? is_quiet it prints nothing, so nobody notices if it runs twice
 function Summary:tame()
    local prints, reached = false, self:reach()
-   if not self.reaches_all or has_writer(reached) or may_change_outer(self:effects()) then
+   if not self.reaches_all or may_change_outer(self:effects()) or has_writer(reached) then
       return nil
    end
    for value in pairs(reached) do

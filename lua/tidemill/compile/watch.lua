@@ -36,6 +36,9 @@ local NEAR_PLACES, NEAR_MEMBERS = 2000, 100
 local TOO_LARGE = "%s captures tables that the job may change, and they are too large to watch in "
    .. "full, so a change may get no warning; keep state with map_with_state"
 
+local TOO_LONG = "%s has a function that is too long to check for lost changes of lists and "
+   .. "states; split it, or make a table of its rules"
+
 local REACH_GLOBALS = { _G = true, load = true, loadstring = true }
 
 --- A *place* is a table, a variable, a coroutine or memory. A *row* is a small table that has no
@@ -243,7 +246,8 @@ end
 ---@param known tidemill.Summary
 ---@param may_call_c boolean?
 function Watch:add_doubts(operator, known, may_call_c)
-   local effects = known:effects()
+   local effects, too_long = known:effects(), TOO_LONG:format(operator.label)
+   if known:is_too_long() then doubts.say(too_long, too_long) end
    for t, change in pairs(effects.doubted) do
       local text = captured.warning_of(change, operator, known.f)
       self:add_value(t, operator.label, not self.reported[change.id] and text)
