@@ -74,6 +74,16 @@ function Summary:effects()
    return self.found
 end
 
+--- Whether it, or a helper, is seen to read a field or a method of an argument.
+---@param n integer from 1
+---@param name string
+---@return boolean
+function Summary:reads_member(n, name)
+   local first = self:effects().frames[1]
+   local objects = first and first.arguments[n]
+   return objects ~= nil and objects[1].members[name] ~= nil
+end
+
 --- Whether it commits each change of a table that an argument lends it. The answer holds only for a
 --- tame function.
 ---@param protocol tidemill.Protocol

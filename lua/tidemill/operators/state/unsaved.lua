@@ -8,17 +8,20 @@ local M = {}
 
 local BYTES_PER_CALL = 1024 -- that are compared, on average; so a large state is only sampled
 
-local WARNING = "%s: its function changes the table from state:get() and does not call "
-   .. "state:update, so the change is lost; call state:update on that path, or change a mill.copy "
-   .. "(if it is meant, add -- lint: ignore T119 to the function's first line)"
+local CHANGED = "changes the table from state:get() and does not call state:update, so the change "
+   .. "is lost; call state:update on that path, or change a mill.copy"
+local NEVER = "reads its state and does not call state:update anywhere, so a new key never gets "
+   .. "one; call state:update with the new state"
+local IN_DOUBT = "may change its default for a missing state on a path that does not call "
+   .. "state:update, and such a change is lost; call state:update on that path"
 
-local IN_DOUBT = "%s: its function may change its default for a missing state on a path that does "
-   .. "not call state:update, and such a change is lost; call state:update on that path "
-   .. "(if it is meant, add -- lint: ignore T119 to the function's first line)"
-
----@param form string
+---@param problem string
 ---@param label string
-local function warn(form, label) doubts.say(form:format(label), form:format(label)) end
+local function warn(problem, label)
+   local text = ("%s: its function %s (if it is meant, add -- lint: ignore T119 to the function's "
+      .. "first line)"):format(label, problem)
+   doubts.say(text, text)
+end
 
 --- Make the check for the calls that have read a table, and have not updated it.
 ---@param label string of the operator
@@ -43,16 +46,16 @@ function M.make(label, buffer, state_of)
       if hash == C.mill_hash(stored.ptr, stored.len) then return end
       if hash == hash_of(state_of(group)) then return end -- equal tables may be stored differently
       is_said = true
-      warn(WARNING, label)
+      warn(CHANGED, label)
    end
 end
 
---- Whether a function writes into tables, gets its state, and can reach no call of update().
+--- Whether a function gets its state, and can reach no call of update().
 ---@param known tidemill.Summary
+---@param argument integer
 ---@return boolean
-local function never_updates(known)
-   if not (known:effects().changes_tables and known:mentions("get")) then return false end
-   return not known:may_reach_text("update")
+local function never_updates(known, argument)
+   return known:reads_member(argument, "get") and not known:may_reach_text("update")
 end
 
 --- Like M.make, for an operator. A function that never updates has no state to compare with, so it
@@ -66,8 +69,8 @@ function M.watch(linker, node)
    if ignored.in_file(plan.files, "T119", info.source:sub(2), info.linedefined) then return nil end
    local label, known = plan.operators[node.id].label, linker.summary_of(node.fn)
    local check, is_said = M.make(label, linker.value, linker.runtime.state_of), false
-   if not node.initial and never_updates(known) then
-      warn(WARNING, label)
+   if not node.initial and never_updates(known, node.state_argument) then
+      warn(NEVER, label)
    elseif known:may_lose_default(node.state_argument) then
       return check, function()
          if not is_said then warn(IN_DOUBT, label) end
