@@ -53,7 +53,7 @@ function State:get()
       self.value, self.is_foreign = unshared(self.value, self.outer, {}), false
    end
    self.was_read = true
-   note_state(self.value)
+   if type(self.value) == "cdata" then note_state(self.value) end
    return self.value
 end
 
