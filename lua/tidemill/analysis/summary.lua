@@ -1,6 +1,5 @@
 --- What is known of a function without running it. Rooms ask this module, and see no instruction.
 --- Each answer is computed when it is asked for. In doubt, it is the one that allows no shortcut.
-local aliases = require "tidemill.analysis.aliases"
 local arguments = require "tidemill.analysis.arguments"
 local bytecode = require "tidemill.analysis.bytecode"
 local commits = require "tidemill.analysis.commits"
@@ -10,6 +9,7 @@ local fetched = require "tidemill.analysis.fetched"
 local flow = require "tidemill.analysis.flow"
 local frames = require "tidemill.analysis.frames"
 local identities = require "tidemill.analysis.identities"
+local inner = require "tidemill.analysis.inner"
 local lengths = require "tidemill.analysis.lengths"
 local library = require "tidemill.analysis.library"
 local set_of = require("tidemill.values.collections").set_of
@@ -103,9 +103,9 @@ function Summary:may_lose_default(n) return defaults.may_be_lost(self:effects().
 ---@return tidemill.ListChange[]
 function Summary:list_changes() return fetched.changes(self:effects().frames) end
 
---- Where it puts a table into two places of an argument, and changes it later through one of them.
----@return {argument: integer, place: tidemill.Instruction}[]
-function Summary:aliases() return aliases.find(self:effects().frames) end
+--- Its changes of the tables inside its arguments, or inside what their methods return.
+---@return tidemill.Changed[]
+function Summary:inner_changes() return inner.changes(self.f, self:effects()) end
 
 --- Where it compares a captured table with an argument, a part of one, or what one has lent it.
 ---@return {name: string, line: integer}[]

@@ -15,6 +15,7 @@ local M = {}
 
 local OLD = 4 -- GROUP_OLD
 local MIGRATING = 262144 -- enum mill_between
+M.MIGRATING = MIGRATING
 
 local VERSION = rooms.group("migration").version
 

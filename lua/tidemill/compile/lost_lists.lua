@@ -1,6 +1,5 @@
 --- Warns of a change to a list of a view, which is lost. The analysis finds the change, and a
---- worker sees whether the operator reads that field from a view. It also warns of a change that
---- reaches only one of two places in a state.
+--- worker sees whether the operator reads that field from a view.
 local captured = require "tidemill.compile.captured"
 local doubts = require "tidemill.api.doubts"
 local ignored = require "tidemill.api.ignored"
@@ -15,13 +14,10 @@ local IN_RECORD = "each read of a record's field makes a new list; begin the fun
 local IN_STATE = "the state is a record, and each read of its field makes a new list; change and "
    .. "store mill.copy of the state"
 
-local IN_TWO_PLACES = "one table is put into two places of the state, but each gets its own copy "
-   .. "when that is stored, and misses later changes of the other; keep the table in one place, "
-   .. "and its key in the other"
-
+--- Warn of a line with this code.
 ---@param place {path: string, line: integer}
 ---@param problem string
-local function say(place, problem)
+function M.say(place, problem)
    local text = ("%s:%d: %s (if it is meant, add -- lint: ignore %s)"):format(place.path,
       place.line, problem, M.CODE)
    doubts.say(text, text)
@@ -63,20 +59,6 @@ local function changes_of(plan, node, summary_of)
    return in_records, in_states
 end
 
----@param plan table
----@param node table
----@param summary_of fun(f: any): tidemill.Summary
-local function warn_of_aliases(plan, node, summary_of)
-   for _, f in ipairs((node.acc or node.state_argument) and captured.functions_of(node) or {}) do
-      for _, alias in ipairs(summary_of(f):aliases()) do
-         local is_meant = ignored.in_file(plan.files, M.CODE, alias.place.path, alias.place.line)
-         if M.is_state(node, f, alias.argument) and not is_meant then
-            say(alias.place, IN_TWO_PLACES)
-         end
-      end
-   end
-end
-
 --- Warn of the changes that may be made to a list, and take them out.
 ---@param changes tidemill.ListChange[]
 ---@param field string of a view, from which the list was read
@@ -87,7 +69,7 @@ local function warn(changes, field, is_in_state, said)
       local change = changes[i]
       if (change.field or field) == field and not change.above[field] then
          local place = table.remove(changes, i).path .. ":" .. change.line
-         if not said[place] then say(change, M.text_of(field, is_in_state)) end
+         if not said[place] then M.say(change, M.text_of(field, is_in_state)) end
          said[place] = true
       end
    end
@@ -99,7 +81,6 @@ end
 function M.watch(plan, linker)
    local control, by_operator, said, hooks = linker.control, {}, {}, {}
    for id, operator in ipairs(plan.operators) do
-      warn_of_aliases(plan, operator.node, linker.summary_of)
       local in_records, in_states = changes_of(plan, operator.node, linker.summary_of)
       by_operator[id] = (in_records[1] or in_states[1])
          and { in_records = in_records, in_states = in_states, has_view = false }

@@ -3,6 +3,7 @@
 ---
 --- `host` has pointers to the worker's structs, and functions of C (script/host_lua.c).
 local abi = require "tidemill.abi"
+local aliases = require "tidemill.compile.aliases"
 local lost_lists = require "tidemill.compile.lost_lists"
 local summary = require "tidemill.analysis.summary"
 local values = require "tidemill.values.values"
@@ -319,6 +320,7 @@ function M.link(plan, host)
    set_migrations(linker)
    tables.bind(host.sides, host.side_count)
    lost_lists.watch(plan, linker) -- before the rules wrap the functions
+   aliases.watch(plan, linker)
    if plan.is_tested then rules.watch(plan) end
    local linked = { plan = plan, segments = {}, seals = {}, calls = {} }
    for i, segment in ipairs(plan.segments) do

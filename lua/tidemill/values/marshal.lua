@@ -15,7 +15,7 @@ local type, error, rawequal, rawget, rawset = type, error, rawequal, rawget, raw
 
 local M = {}
 
-M.CHANGES, M.HAS_HOLES, M.DROPS_TEXTS = 1, 2, 4 -- bits of a writer's result
+M.CHANGES, M.HAS_HOLES, M.DROPS_TEXTS, M.HAS_ALIAS = 1, 2, 4, 8 -- bits of a writer's result
 
 local TAKE, FAIL, TEXTS, RECORDS, SAY = 0, 1, 2, 3, 4 -- enum marshal_request
 local NULLS_DROPPED, NULLS_SHOWN = 0, 3
@@ -41,6 +41,7 @@ local function direct(name, makes_table)
 end
 
 M.pack = direct("mill_marshal_pack", false)
+M.pack_kept = direct("mill_marshal_pack_kept", false)
 M.is_plain = direct("mill_marshal_is_plain", false)
 M.json = direct("mill_marshal_json", false)
 M.key = direct("mill_marshal_key", false)
@@ -49,6 +50,7 @@ M.fill = direct("mill_marshal_fill", false)
 M.length = direct("mill_marshal_length", false)
 M.use_wholes = direct("mill_marshal_use_wholes", false)
 M.extend = direct("mill_marshal_extend", false)
+M.aliases = direct("mill_marshal_aliases", true)
 M.sorted_keys = direct("mill_marshal_sorted_keys", true)
 
 local is_value = direct("mill_marshal_is_value", false)

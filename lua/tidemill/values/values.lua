@@ -21,6 +21,7 @@ local is_view, text_of = views.is_view, views.text_of
 local pack_table, write_json, key_table = marshal.pack, marshal.json, marshal.key
 local encoded_whole, encoded_text, encoded_part = encoded.whole, encoded.text, encoded.part
 local CHANGES, HAS_HOLES, DROPS_TEXTS = marshal.CHANGES, marshal.HAS_HOLES, marshal.DROPS_TEXTS
+local pack_kept, HAS_ALIAS = marshal.pack_kept, marshal.HAS_ALIAS
 local band = bit.band
 
 local M = {}
@@ -177,6 +178,12 @@ function M.pack(b, v)
    pack(b, v, 1)
 end
 
+local on_alias
+
+--- Have pack_kept call a function with each state that has one table in two places.
+---@param f fun(state: table)?
+function M.watch_aliases(f) on_alias = f end
+
 --- Append a state or a running value as msgpack. It may be a view, but not a table with views in
 --- it.
 ---
@@ -191,10 +198,11 @@ end
 function M.pack_kept(b, v, refuse, tables)
    local changes
    if type(v) == "table" then
-      local result = pack_table(b, v, 1, tables)
+      local result = pack_kept(b, v, tables)
       if result == 0 then return false end
       changes = band(result, HAS_HOLES) ~= 0 and fill_holes(b, pack_hole, refuse, v)
          or band(result, CHANGES) ~= 0 or band(result, DROPS_TEXTS) ~= 0 and "texts"
+      if on_alias and band(result, HAS_ALIAS) ~= 0 then on_alias(v) end
    else
       changes = pack(b, v, 1, refuse, v)
    end

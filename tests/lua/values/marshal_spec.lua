@@ -147,7 +147,7 @@ it("a small table is plain if it is written without a hole or a change", functio
    each_value(function(v, seed)
       if type(v) ~= "table" then return end
       buffer.struct.size, buffer.struct.failed = 0, false
-      local is_plain = marshal.pack(buffer.pointer, v, 1, captured) == 0
+      local is_plain = marshal.pack_kept(buffer.pointer, v, captured) == 0
       local is_found = marshal.is_plain(v, captured) ~= 0
       assert.is_true(is_found == is_plain or is_plain and #buffer.text() > 400, seed)
       plain_count = plain_count + (is_found and 1 or 0)
@@ -162,6 +162,15 @@ it("a table that a large state has twice is found", function()
    assert.is_false(values.pack_kept(buffer.pointer, state, refuse, {}))
    state[101] = state[37]
    assert.is_true(values.pack_kept(buffer.pointer, state, refuse, {}))
+end)
+
+it("the aliases of a table include the tables inside them, also in countless places", function()
+   local inner, once = {}, {}
+   local t = { inner }
+   for _ = 1, 28 do t = { t, t, t } end
+   local is_twice = marshal.aliases { t, once, values.null, values.null }
+   assert.same({ true, false, false }, { is_twice[inner], is_twice[t], is_twice[once] })
+   assert.is_nil(is_twice[values.null])
 end)
 
 it("a buffer takes exactly as much as its maximum, and tables without end are given up", function()

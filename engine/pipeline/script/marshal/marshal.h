@@ -63,16 +63,19 @@ enum marshal_request {
 #define MARSHAL_CHANGES     1 /* the value would behave differently when it is read back */
 #define MARSHAL_HAS_HOLES   2
 #define MARSHAL_DROPS_TEXTS 4 /* it would be read back without some texts of numbers */
+#define MARSHAL_HAS_ALIAS   8 /* it has one table in two places */
 
 #pragma GCC visibility push(default)
 /* Writers append a table. A hole is {value, offset, depth}, with depth 0 for a member's name: cdata
  * other than numbers, or the first thing that cannot be written, at which the writer stops. */
 
-/** @param captured  NULL, or the tables that a function captured: then many names stay unsorted,
- *                   and the result may have MARSHAL_CHANGES and MARSHAL_DROPS_TEXTS */
-int32_t mill_marshal_pack(lua_State *L, GCtab *context, struct buffer *b, GCtab *t, size_t depth,
-                          GCtab *captured);
-/** @return whether a table is small, and mill_marshal_pack would return 0 for it */
+int32_t mill_marshal_pack(lua_State *L, GCtab *context, struct buffer *b, GCtab *t, size_t depth);
+/** For a state or an accumulator. The result tells whether it has a table twice.
+ * @param captured  NULL, or the tables that a function captured: then many names stay unsorted,
+ *                  and the result tells of all other changes too */
+int32_t mill_marshal_pack_kept(lua_State *L, GCtab *context, struct buffer *b, GCtab *t,
+                               GCtab *captured);
+/** @return whether a table is small, and mill_marshal_pack_kept would return 0 for it */
 int32_t mill_marshal_is_plain(lua_State *L, GCtab *context, GCtab *t, GCtab *captured);
 int32_t mill_marshal_json(lua_State *L, GCtab *context, struct buffer *b, GCtab *t, size_t depth);
 /** Empties the buffer first. A key that is too long also leaves a hole, with the value `true`. */
@@ -108,6 +111,8 @@ GCtab *mill_marshal_read_list(lua_State *L, GCtab *context, const char *document
 GCtab *mill_marshal_read_names(lua_State *L, GCtab *context, const char *text, size_t size);
 /** A table's keys in the order of values/traversal.lua, with their number at 0. Never the box. */
 GCtab *mill_marshal_sorted_keys(lua_State *L, GCtab *context, const GCtab *t);
+/** For each table inside a table, whether it is there more than once. Never the box. */
+GCtab *mill_marshal_aliases(lua_State *L, GCtab *context, const GCtab *t);
 /** A copy of a table and of the tables in it.
  * @param finds_views  whether cdata is left to Lua  @param depth  of the tables around it */
 GCtab *mill_marshal_copy(lua_State *L, GCtab *context, GCtab *t, size_t finds_views, size_t depth);

@@ -417,6 +417,14 @@ static void look_at(struct writer *w, GCtab *t, struct spelling texts)
                       !(texts.is_object && length_of(t, false) == 0);
     w->drops_texts |= texts.of != NULL && loses_texts(w, t, texts.of);
     w->changes = loses_meta || has_name(w->L, w->captured, t);
+}
+
+/* Note a table for has_table_twice. A value that has its outermost table twice is too deep. */
+static inline void meet(const struct writer *w, const GCtab *t, size_t depth)
+{
+    if (w->met == NULL || depth == 1) {
+        return;
+    }
     uintptr_t address = (uintptr_t)t;
     int rc = buffer_append(w->met, &address, sizeof address);
     check(rc == 0);
@@ -494,6 +502,7 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
     if (tabref(t->metatable) != NULL && texts.of == NULL) {
         marshal_note_inherited(w, t);
     }
+    meet(w, t, depth);
     if (w->captured != NULL && !w->changes) {
         look_at(w, t, texts);
     }
@@ -578,6 +587,7 @@ static bool is_plain(struct writer *w, GCtab *t, size_t depth, int64_t *room)
         return true;
     }
     struct spelling texts = texts_of(w->context, t);
+    meet(w, t, depth);
     look_at(w, t, texts);
     *room -= marshal_places(t);
     bool is_so = !w->changes && *room >= 0 && depth <= LIMIT_VALUE_DEPTH_MAX &&
@@ -606,20 +616,27 @@ int32_t mill_marshal_is_plain(lua_State *L, GCtab *context, GCtab *t, GCtab *cap
     return is_so && !w.drops_texts && !has_table_twice(&w);
 }
 
-int32_t mill_marshal_pack(lua_State *L, GCtab *context, struct buffer *b, GCtab *t, size_t depth,
-                          GCtab *captured)
+int32_t mill_marshal_pack(lua_State *L, GCtab *context, struct buffer *b, GCtab *t, size_t depth)
+{
+    WORKING_ON(WORK_PACKING);
+    struct writer w = writer_of(L, context, b);
+    pack_table(&w, t, depth);
+    marshal_trim(w.members);
+    return finish(&w);
+}
+
+int32_t mill_marshal_pack_kept(lua_State *L, GCtab *context, struct buffer *b, GCtab *t,
+                               GCtab *captured)
 {
     WORKING_ON(WORK_PACKING);
     struct writer w = writer_of(L, context, b);
     w.captured = captured;
-    w.met = captured != NULL ? marshal_buffer(context, MARSHAL_SECOND) : NULL;
-    pack_table(&w, t, depth);
-    if (captured != NULL) {
-        w.changes = w.changes || has_table_twice(&w);
-        marshal_trim(w.met);
-    }
+    w.met = marshal_buffer(context, MARSHAL_SECOND);
+    pack_table(&w, t, 1);
+    int32_t twice = !b->failed && has_table_twice(&w) ? MARSHAL_CHANGES | MARSHAL_HAS_ALIAS : 0;
+    marshal_trim(w.met);
     marshal_trim(w.members);
-    return finish(&w);
+    return finish(&w) | twice;
 }
 
 /* --- JSON --- */

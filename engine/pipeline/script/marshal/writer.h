@@ -12,7 +12,7 @@ struct writer {
     const GCtab *null;
     GCtab *captured;
     struct buffer *members; /* of the tables that are being written, outer ones first */
-    struct buffer *met;     /* with `captured`: the addresses of all tables so far */
+    struct buffer *met;     /* for a state: the addresses of its inner tables so far */
     GCtab *holes;
     int32_t hole_values;
     bool changes;
