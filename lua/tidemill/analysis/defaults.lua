@@ -63,7 +63,7 @@ Search.rests_on_state = remembered(function(self, site)
    end
 end)
 
---- The instructions of a frame from which an update can be reached; false if there are none.
+--- The instructions of a frame that can lead to an update; false if there are none.
 Search.before_update = remembered(function(self, frame)
    local updates = {}
    for at, site in ipairs(frame.sites) do

@@ -2,6 +2,7 @@
 --- them. A read is in doubt unless it goes by the call's own count, or each path to it has filled
 --- or emptied the list.
 local accesses = require "tidemill.tools.lint.accesses"
+local bytecode = require "tidemill.analysis.bytecode"
 local counts = require "tidemill.tools.lint.counts"
 local flow = require "tidemill.analysis.flow"
 local readers = require("tidemill.analysis.arguments").readers
@@ -63,9 +64,8 @@ local function fills_position(list, head, named)
    if head.op ~= "FORI" or not named.position then return false end
    local bounds = {}
    for i, register in ipairs(head.reads) do
-      local from = origins(list, head, register)[1]
-      if from.op ~= "KSHORT" then return false end
-      bounds[i] = from.d
+      bounds[i] = bytecode.short_of(origins(list, head, register)[1])
+      if not bounds[i] then return false end
    end
    for at = head.at, head.goal - 1 do
       if list[at].slot == named.slot and even_start(list, list[at]) == head
