@@ -53,4 +53,19 @@ function M.objects(frames)
    return found
 end
 
+--- Like M.objects, with what library functions such as mill.copy make of a whole one.
+---@param frames tidemill.Frame[]
+---@return table<tidemill.Object, integer>
+function M.with_copies(frames)
+   local found = M.objects(frames)
+   for _, frame in ipairs(frames) do
+      for _, site in ipairs(frame.sites) do
+         for _, from in ipairs(site.made and site.operands[2] or {}) do
+            if found[from] and from.depth == 0 then add_parts(found, site.made, found[from]) end
+         end
+      end
+   end
+   return found
+end
+
 return M

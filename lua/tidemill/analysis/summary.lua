@@ -103,9 +103,10 @@ function Summary:may_lose_default(n) return defaults.may_be_lost(self:effects().
 ---@return tidemill.ListChange[]
 function Summary:list_changes() return fetched.changes(self:effects().frames) end
 
---- Its changes of the tables inside its arguments, or inside what their methods return.
----@return tidemill.Changed[]
-function Summary:inner_changes() return inner.changes(self.f, self:effects()) end
+--- Where it changes the tables inside its arguments, or tells them apart from their copies.
+---@param is_meant tidemill.IsMeant
+---@return tidemill.UseTree[]
+function Summary:inner_uses(is_meant) return inner.uses(self.f, self:effects(), is_meant) end
 
 --- Where it compares a captured table with an argument, a part of one, or what one has lent it.
 ---@return {name: string, line: integer}[]

@@ -19,17 +19,18 @@ function M.in_line(lines, code, number)
    return false
 end
 
---- Like M.in_line, for a line of one of some files.
+--- Make a test like M.in_line, for the lines of some files.
 ---@param files {path: string, text: string}[]?
 ---@param code string
----@param path string
----@param number integer
----@return boolean
-function M.in_file(files, code, path, number)
+---@return fun(path: string, number: integer): boolean
+function M.of_lines(files, code)
+   local lines = {}
    for _, file in ipairs(files or {}) do
-      if file.path == path then return M.in_line(collections.lines(file.text), code, number) end
+      lines[file.path] = file.text:find(code, 1, true) and collections.lines(file.text)
    end
-   return false
+   return function(path, number)
+      return lines[path] ~= nil and M.in_line(lines[path], code, number)
+   end
 end
 
 --- Make a test of whether the `local` of a captured variable has a comment for the code.

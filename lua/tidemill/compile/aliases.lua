@@ -1,6 +1,6 @@
---- Warns of a change that reaches only one of two places in a state. A stored state has a copy of a
---- table in each place that held it. The writer of states sees each such table, however it got
---- there, and the analysis says whether the operator may change it.
+--- Warns of a line that counts on one table in two places of a state. A stored state has a copy in
+--- each place. The writer of states sees such a table, and the analysis says whether the operator
+--- may notice the copies.
 local captured = require "tidemill.compile.captured"
 local ignored = require "tidemill.api.ignored"
 local lost_lists = require "tidemill.compile.lost_lists"
@@ -10,76 +10,118 @@ local values = require "tidemill.values.values"
 
 local M = {}
 
-local PROBLEM = "this changes the table %s of the state, which is also in another place of it; "
-   .. "each place gets its own copy when the state is stored, and misses later changes of the "
-   .. "other; keep the table in one place, and its key or mill.copy of it in the other"
+-- A search costs about as much as the write, and a state may have a harmless alias at each write.
+local SEARCHES_MAX = 1000 -- for an operator in a worker's batch, before they are sampled
+local SAMPLE = 17 -- after that, one of this many states is searched
+local KEY_MAX = 40 -- bytes of a key that a warning shows
+
+local PROBLEM = "%s and %s are one table, but they become two when the state is stored, so this "
+   .. "line %s; keep the table in one place, and its key in the other"
 
 ---@param t any
----@param tree tidemill.Changed
+---@param tree tidemill.UseTree
 ---@param is_twice table<table, boolean>
----@return tidemill.Changed? changed
----@return string? route such as ".by_id[...]"
+---@return tidemill.UseTree? used
+---@return table? alias
 local function search(t, tree, is_twice)
    if type(t) ~= "table" then return nil end
-   if tree.place and is_twice[t] then return tree, "" end
+   if tree.use and is_twice[t] then return tree, t end
    for key, branch in next, tree.members do
-      local changed, route = search(rawget(t, key), branch, is_twice)
-      local form = type(key) == "string" and ".%s%s" or "[%s]%s"
-      if changed then return changed, form:format(key, route) end
+      local used, alias = search(rawget(t, key), branch, is_twice)
+      if used then return used, alias end
    end
    if not tree.any then return nil end
    for _, member in next, t do
-      local changed, route = search(member, tree.any, is_twice)
-      if changed then return changed, "[...]" .. route end
+      local used, alias = search(member, tree.any, is_twice)
+      if used then return used, alias end
    end
    return nil
 end
 
---- Find a change of a table that a state has twice.
+--- Find a use of a table that a state has twice.
 ---@param state table that could be written
----@param trees tidemill.Changed[]
----@return tidemill.Changed? changed
----@return string? route
+---@param trees tidemill.UseTree[]
+---@return tidemill.UseTree? used
+---@return table? alias
 function M.find(state, trees)
    local is_twice = marshal.aliases(state)
    for _, tree in ipairs(trees) do
-      local changed, route = search(state, tree, is_twice)
-      if route then return changed, (route:gsub("^%.", "")) end
+      local used, alias = search(state, tree, is_twice)
+      if used then return used, alias end
    end
    return nil
 end
 
---- Warn of the changes that a state shows, and take them out.
----@param plan table
+--- Keys come from records, so only plain names and numbers are shown.
+---@param key any
+---@return string
+local function step_to(key)
+   local is_name = type(key) == "string" and #key <= KEY_MAX and key:find("^[%a_][%w_]*$")
+   return is_name and "." .. key or ("[%s]"):format(type(key) == "number" and key or "...")
+end
+
+--- Name two places of a table in a state, in the order of their texts.
 ---@param state table
----@param trees tidemill.Changed[]
-local function warn(plan, state, trees)
-   while true do
-      local changed, route = M.find(state, trees)
-      if not changed then return end
-      local place = assert(changed.place)
-      changed.place = nil
-      if not ignored.in_file(plan.files, lost_lists.CODE, place.path, place.line) then
-         lost_lists.say(place, PROBLEM:format(route))
+---@param alias table
+---@return string[]
+function M.places_of(state, alias)
+   local places = {}
+   local function enter(t, place)
+      if rawequal(t, alias) then return table.insert(places, place) end
+      for key, member in next, t do
+         if type(member) == "table" and not places[2] then enter(member, place .. step_to(key)) end
       end
    end
+   enter(state, "state")
+   table.sort(places)
+   return places
+end
+
+--- Warn of the uses that a state shows, and take them out.
+---@param state table
+---@param trees tidemill.UseTree[]
+local function warn(state, trees)
+   local used, alias = M.find(state, trees)
+   while used and alias do
+      local use, places = assert(used.use), M.places_of(state, alias)
+      local result = use.is_change and "changes only one of them" or "does not find them equal"
+      lost_lists.say(use, PROBLEM:format(places[1], places[2], result), "alias")
+      used.use = nil
+      used, alias = M.find(state, trees)
+   end
+end
+
+--- The uses of a node's state. Any argument of a function such as that of `reduce` may be one.
+---@param node table
+---@param summary_of fun(f: any): tidemill.Summary
+---@param is_meant tidemill.IsMeant
+---@return tidemill.UseTree[]
+local function trees_of(node, summary_of, is_meant)
+   local trees, names_state = {}, node.acc or node.state_argument
+   for _, f in ipairs(captured.functions_of(node)) do
+      for _, tree in ipairs(summary_of(f):inner_uses(is_meant)) do
+         local argument = names_state and tree.argument
+         if not argument or lost_lists.is_state(node, f, argument) then trees[#trees + 1] = tree end
+      end
+   end
+   return trees
 end
 
 ---@param plan table
 ---@param linker {control: table, summary_of: fun(f: any): tidemill.Summary}
 function M.watch(plan, linker)
    local control, by_operator = linker.control, {}
+   local is_meant = ignored.of_lines(plan.files, lost_lists.CODE)
    for id, operator in ipairs(plan.operators) do
-      local trees = {}
-      for _, f in ipairs(captured.functions_of(operator.node)) do
-         local own = linker.summary_of(f):inner_changes()
-         table.move(own, 1, #own, #trees + 1, trees)
-      end
-      by_operator[id] = trees[1] and trees
+      local trees = trees_of(operator.node, linker.summary_of, is_meant)
+      by_operator[id] = trees[1] and { trees = trees, count = 0 }
    end
    values.watch_aliases(function(state)
-      local trees = by_operator[control.op % MIGRATING]
-      if trees then warn(plan, state, trees) end
+      local own = by_operator[control.op % MIGRATING]
+      if not own then return end
+      if own.time_ms ~= control.time_ms then own.time_ms, own.count = control.time_ms, 0 end
+      own.count = own.count + 1
+      if own.count <= SEARCHES_MAX or own.count % SAMPLE == 0 then warn(state, own.trees) end
    end)
 end
 

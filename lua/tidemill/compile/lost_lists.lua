@@ -17,10 +17,11 @@ local IN_STATE = "the state is a record, and each read of its field makes a new 
 --- Warn of a line with this code.
 ---@param place {path: string, line: integer}
 ---@param problem string
-function M.say(place, problem)
+---@param kind string? a line gets one warning of a kind; by default, one for each problem
+function M.say(place, problem, kind)
    local text = ("%s:%d: %s (if it is meant, add -- lint: ignore %s)"):format(place.path,
       place.line, problem, M.CODE)
-   doubts.say(text, text)
+   doubts.say(kind and ("%s:%d: %s"):format(place.path, place.line, kind) or text, text)
 end
 
 ---@param field string?
@@ -48,10 +49,10 @@ end
 ---@return tidemill.ListChange[] in_records
 ---@return tidemill.ListChange[] in_states
 local function changes_of(plan, node, summary_of)
-   local in_records, in_states = {}, {}
+   local in_records, in_states, is_meant = {}, {}, ignored.of_lines(plan.files, M.CODE)
    for _, f in ipairs(captured.functions_of(node)) do
       for _, change in ipairs(summary_of(f):list_changes()) do
-         if not ignored.in_file(plan.files, M.CODE, change.path, change.line) then
+         if not is_meant(change.path, change.line) then
             table.insert(M.is_state(node, f, change.argument) and in_states or in_records, change)
          end
       end

@@ -1,9 +1,11 @@
 -- Goal: a function is found if it counts on one table in two places of its state. Method: it runs
 -- with a state that stays in memory, and with one that is copied between the calls.
-require "half"
+local half = require "half"
 local aliases = require "tidemill.compile.aliases"
 local compare = require("luassert.util").deepcompare
+local doubts = require "tidemill.api.doubts"
 local summary = require "tidemill.analysis.summary"
+local values = require "tidemill.values.values"
 
 local function copy(v)
    if type(v) ~= "table" then return v end
@@ -15,7 +17,7 @@ end
 local function state_after(f, store)
    local s = { by = {}, rows = {} }
    for _, id in ipairs { "a", "a", "b", "a" } do
-      f(s, id)
+      s = f(s, id) or s
       if store then s = store(s) end
    end
    return s
@@ -32,8 +34,16 @@ for is_split, bodies in pairs {
       "local function put(t, r) t.x = t.x or r end local r = { ids = {} } put(s, r) put(s.by, r) \z
          for _, one in pairs(s.by) do table.insert(one.ids, id) end",
       "local z = {} s.a = s.a or { b = { c = { d = { z, z } } } } table.insert(s.a.b.c.d[1], id)",
+      "s.a = s.a or {} s.b = s.b or s.a s.same = s.a == s.b",
+      "s.a = s.a or {} s.b = s.b or s.a s.same = rawequal(s.a, s.b)",
+      "s.a = s.a or {} s.b = s.b or s.a local seen = { [s.a] = true } s.same = seen[s.b]",
+      "if not s.t then s.t = { next = s.rows } elseif s.t.now then table.insert(s.t.now, id) \z
+         else s = { by = s.by, rows = s.rows, t = { now = s.t.next } } end return s",
+      "if not s.t then s.by.ids = {} s.t = { next = s.by } elseif s.t.now then s.t.now.ids.n = 1 \z
+         else s = { by = s.by, t = { now = s.t.next } } end return s",
    },
    [false] = {
+      "s.a = s.a or { id = id } s.b = s.b or s.a s.same = s.a.id == s.b.id and s.a ~= nil",
       "local r = { id = id } s.first = s.first or r s.last = r",
       "local r = s.by[id] or { n = 0 } r.n = r.n + 1 s.by[id] = r s.last = { n = r.n }",
       "local r = { id = id } table.insert(s.rows, r) s.last = r \z
@@ -47,9 +57,9 @@ for is_split, bodies in pairs {
    for _, body in ipairs(bodies) do
       it(body, function()
          local f = assert(loadstring("return function(s, id) " .. body .. " end"))()
-         local changes, is_found = summary.of(f):inner_changes(), false
+         local trees, is_found = summary.of(f):inner_uses(function() return false end), false
          local stored = state_after(f, function(s)
-            is_found = is_found or aliases.find(s, changes) ~= nil
+            is_found = is_found or aliases.find(s, trees) ~= nil
             return copy(s)
          end)
          assert.equal(is_split, not compare(stored, copy(state_after(f))))
@@ -57,3 +67,22 @@ for is_split, bodies in pairs {
       end)
    end
 end
+
+it("a key with other than plain characters is not shown", function()
+   local r = {}
+   assert.same({ "state.a", "state[...]" }, aliases.places_of({ a = r, ["\27[2J"] = r }, r))
+end)
+
+it("after many harmless aliases, the searches are sampled until the next batch", function()
+   local say, find, control = stub(doubts, "say"), spy.on(aliases, "find"), { op = 1, time_ms = 1 }
+   finally(function() say:revert() find:revert() values.watch_aliases() end)
+   aliases.watch({ operators = { { node = { fn = function(s) s.a.n = 1 end } } } },
+      { control = control, summary_of = summary.of })
+   local r, buffer = {}, half.buffer()
+   for _ = 1, 2000 do values.pack_kept(buffer.pointer, { r, r }, error) end
+   assert.spy(find).called_less_than(1100)
+   assert.stub(say).called(0)
+   control.time_ms = 2
+   values.pack_kept(buffer.pointer, { r, a = r }, error)
+   assert.stub(say).called(1)
+end)

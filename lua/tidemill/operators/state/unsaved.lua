@@ -66,7 +66,7 @@ end
 ---@return function? check_missing for the calls that have found no state, and have stored none
 function M.watch(linker, node)
    local plan, info = linker.plan, debug.getinfo(node.fn, "S")
-   if ignored.in_file(plan.files, "T119", info.source:sub(2), info.linedefined) then return nil end
+   if ignored.of_lines(plan.files, "T119")(info.source:sub(2), info.linedefined) then return nil end
    local label, known = plan.operators[node.id].label, linker.summary_of(node.fn)
    local check, is_said = M.make(label, linker.value, linker.runtime.state_of), false
    if not node.initial and never_updates(known, node.state_argument) then
