@@ -57,6 +57,12 @@ target_compile_options(tidemill_flags INTERFACE
    $<$<COMPILE_LANGUAGE:CXX>:-fno-exceptions;-fno-rtti>
    $<$<COMPILE_LANGUAGE:C>:-Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition>
    $<$<C_COMPILER_ID:GNU>:-Wlogical-op -Wduplicated-cond -Wduplicated-branches>)
+# GCC clears and copies a struct of 100 bytes with `rep`, which takes long to start.
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+   target_compile_options(tidemill_flags INTERFACE $<$<CONFIG:Release>:
+      -mmemset-strategy=vector_loop:256:noalign,libcall:-1:noalign
+      -mmemcpy-strategy=vector_loop:256:noalign,libcall:-1:noalign>)
+endif()
 # In a group, a variable may hide a static function of another file.
 if(TIDEMILL_UNITY)
    target_compile_options(tidemill_flags INTERFACE $<$<C_COMPILER_ID:GNU>:-Wshadow=local>)

@@ -54,7 +54,14 @@ static inline bool slice_is(struct slice s, const char *text)
 
 static inline bool slice_equal(struct slice a, struct slice b)
 {
-    return a.size == b.size && (a.size == 0 || memcmp(a.data, b.data, a.size) == 0);
+    enum { HALF = sizeof(uint32_t), WORD = sizeof(uint64_t) };
+    size_t size = a.size;
+    if (size != b.size || size < HALF) {
+        return size == b.size && (size == 0 || memcmp(a.data, b.data, size) == 0);
+    }
+    /* Most keys are short, or differ at their end. Neither takes a call. */
+    return memcmp(a.data + size - HALF, b.data + size - HALF, HALF) == 0 &&
+           (size <= WORD ? memcmp(a.data, b.data, HALF) : memcmp(a.data, b.data, size)) == 0;
 }
 
 /** Like slice_is, but the case of the letters A to Z does not count. */
@@ -127,9 +134,14 @@ static inline double bytes_get_double(const void *p)
 /** Like memcmp. Keys are short, and comparing their words here takes less time than a call. */
 static inline int bytes_compare(const void *left, const void *right, size_t size)
 {
-    enum { WORD = sizeof(uint64_t), WORDS_MAX = 8 };
+    enum { WORD = sizeof(uint64_t), HALF = WORD / 2, WORDS_MAX = 8 };
     const char *a = (const char *)left;
     const char *b = (const char *)right;
+    if (size >= HALF && size < WORD) {
+        uint64_t first = (uint64_t)bytes_get_u32(a) << 32 | bytes_get_u32(a + size - HALF);
+        uint64_t second = (uint64_t)bytes_get_u32(b) << 32 | bytes_get_u32(b + size - HALF);
+        return (first > second) - (first < second);
+    }
     if (size < WORD || size > (size_t)WORD * WORDS_MAX) {
         return size == 0 ? 0 : memcmp(a, b, size);
     }
@@ -148,6 +160,26 @@ static inline int slice_compare(struct slice a, struct slice b)
 {
     int order = bytes_compare(a.data, b.data, a.size < b.size ? a.size : b.size);
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+/** Returns eight bytes as a number that sorts like them. Zeros follow the end of the slice. */
+static inline uint64_t slice_word_at(struct slice s, size_t at)
+{
+    if (at >= s.size) {
+        return 0;
+    }
+    const uint8_t *b = (const uint8_t *)s.data + at;
+    size_t left = s.size - at;
+    if (left >= sizeof(uint64_t)) {
+        return bytes_get_u64(b);
+    }
+    size_t last = 64 - 8 * left; /* the lowest bit of the last byte */
+    if (left >= sizeof(uint32_t)) {
+        return (uint64_t)bytes_get_u32(b) << 32 |
+               (uint64_t)bytes_get_u32(b + left - sizeof(uint32_t)) << last;
+    }
+    return (uint64_t)b[0] << 56 | (uint64_t)b[left / 2] << (56 - 8 * (left / 2)) |
+           (uint64_t)b[left - 1] << last;
 }
 
 static inline void bytes_put_u16(void *p, uint16_t v)

@@ -100,11 +100,8 @@ void *memory_grow(void *old, size_t size)
     return p;
 }
 
-void *memory_room(void *items, uint32_t count, uint32_t *capacity, size_t item_size)
+void *memory_double(void *items, uint32_t *capacity, size_t item_size)
 {
-    if (count < *capacity) {
-        return items;
-    }
     check(*capacity <= UINT32_MAX / 2);
     *capacity = *capacity == 0 ? ITEMS_MIN : *capacity * 2;
     return memory_grow(items, *capacity * item_size);

@@ -41,12 +41,18 @@ void *memory_alloc(size_t size) __attribute__((malloc, returns_nonnull, alloc_si
 /** Allocate count * size bytes, all zero; a product that overflows ends the process. */
 void *memory_zero(size_t count, size_t size) __attribute__((malloc, returns_nonnull));
 void *memory_grow(void *old, size_t size) __attribute__((returns_nonnull));
+/** For memory_room. */
+void *memory_double(void *items, uint32_t *capacity, size_t item_size)
+    __attribute__((returns_nonnull));
 /**
  * Make room for one more item in a list. A full list doubles its capacity.
  * @param capacity  items that it has room for; updated  @return the list, at its new place
  */
-void *memory_room(void *items, uint32_t count, uint32_t *capacity, size_t item_size)
-    __attribute__((returns_nonnull, warn_unused_result));
+static inline __attribute__((returns_nonnull)) void *
+memory_room(void *items, uint32_t count, uint32_t *capacity, size_t item_size)
+{
+    return items != NULL && count < *capacity ? items : memory_double(items, capacity, item_size);
+}
 void memory_free(void *old);
 /**
  * A local pointer whose memory is freed at the end of its block, however the block is left:

@@ -80,6 +80,9 @@ static int compare_initial(const struct stage_initial *i, uint16_t key_group, st
 
 const struct stage_initial *state_initial_find(const struct stage_task *task, struct slice key)
 {
+    if (task->initial_count == 0) {
+        return NULL;
+    }
     uint16_t key_group = key_group_of(hash_key(key.data, key.size));
     const struct stage_initial *all = task->initial;
     uint32_t at =

@@ -25,13 +25,8 @@ struct dealing {
 /* Zeros follow a short key, so a smaller key never has a larger head. */
 static void read_head(struct slice key, uint64_t head[2])
 {
-    char padded[2 * sizeof(uint64_t)] = {0};
-    const char *bytes = key.data;
-    if (key.size < sizeof padded) {
-        bytes = memcpy(padded, key.data, key.size);
-    }
-    head[0] = bytes_get_u64(bytes);
-    head[1] = bytes_get_u64(bytes + sizeof(uint64_t));
+    head[0] = slice_word_at(key, 0);
+    head[1] = slice_word_at(key, sizeof(uint64_t));
 }
 
 /* Piles are in the order of their keys. The layout is in state/keys.h, but any keys are sorted. */
