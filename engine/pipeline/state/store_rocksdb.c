@@ -296,7 +296,7 @@ static int rocksdb_store_write(struct store *base, const struct store_batch *b, 
 #endif
     struct writing w = {.store = (struct rocksdb_store *)base, .batch = b};
     int rc = sync ? fail_when_told(e) : 0;
-    bool is_recent = rc == 0 && !base->keeps_format && recent_takes(w.store->recent, b, &w.recent);
+    bool is_recent = rc == 0 && !base->keeps_format && recent_takes(w.store, b, &w.recent);
     rc = rc == 0 ? store_bulk_write(&w.bulk, w.store, b, is_recent, e) : rc;
     rc = rc == 0 ? write_batch(&w, e) : rc;
     sorted_changes_deinit(&w.recent);
@@ -323,7 +323,7 @@ static int rocksdb_store_write_sorted(struct store *base, const struct store_sor
 static void rocksdb_store_set_budget(struct store *base, struct store_budget b)
 {
     struct rocksdb_store *s = (struct rocksdb_store *)base;
-    rocksdb_cache_set_capacity(s->cache, b.cache_bytes);
+    recent_set_cache(s, b.cache_bytes);
     atomic_store(&s->threads, b.threads);
 }
 

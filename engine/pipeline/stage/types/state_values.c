@@ -61,6 +61,8 @@ static int begin_slices(struct state_values *v, struct expiring_time time, struc
     const struct stage_task *t = v->c->task;
     uint64_t records = shard_count_records(t);
     uint64_t cache_bytes = v->c->h->graph->options.state_cache;
+    /* After a start or a pause, many records are a backlog, however long the pause was. */
+    double spent_ms = fmin((double)t->elapsed_ms, 2 * (double)v->c->h->graph->options.batch_ms);
     struct expiring_options options = {
         .place = slices_of(&v->at),
         .cache = t->memory != NULL ? &t->memory->expiring : &v->own_cache,
@@ -69,7 +71,7 @@ static int begin_slices(struct state_values *v, struct expiring_time time, struc
         .epoch = v->c->h->epoch.number,
         .records = records,
         .time = time,
-        .packs = (double)records * 1000 <= (double)t->elapsed_ms * QUIET_RATE_MAX,
+        .packs = (double)records * 1000 <= spent_ms * QUIET_RATE_MAX,
     };
     v->has_slices = true;
     return expiring_begin(&v->slices, &options, e);

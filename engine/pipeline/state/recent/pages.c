@@ -28,9 +28,10 @@ struct page {
     uint32_t starts[]; /* of each entry, and the end of the last one. The entries follow */
 };
 
-/* The first 16 bytes of a key, with zeros after its end. */
+/* The first 24 bytes of a key, with zeros after its end. Up to 15 of them are its header. */
 struct prefix {
     uint64_t high;
+    uint64_t middle;
     uint64_t low;
 };
 
@@ -77,9 +78,8 @@ static uint32_t entry_of_key(const struct page *p, uint32_t low, struct slice ke
 
 static inline struct prefix prefix_of(struct slice key)
 {
-    char padded[sizeof(struct prefix)] = {0};
-    const char *bytes = key.size < sizeof padded ? memcpy(padded, key.data, key.size) : key.data;
-    return (struct prefix){bytes_get_u64(bytes), bytes_get_u64(bytes + sizeof(uint64_t))};
+    return (struct prefix){slice_word_at(key, 0), slice_word_at(key, sizeof(uint64_t)),
+                           slice_word_at(key, 2 * sizeof(uint64_t))};
 }
 
 static struct listed_page listed(struct page *p)
@@ -99,14 +99,17 @@ static inline bool has_begun(const struct pages *p, uint32_t page, struct slice 
     if (l->first.high != prefix.high) {
         return l->first.high < prefix.high;
     }
+    if (l->first.middle != prefix.middle) {
+        return l->first.middle < prefix.middle;
+    }
     return l->first.low != prefix.low ? l->first.low < prefix.low
                                       : compare_entry(l->page, 0, key) <= 0;
 }
 
 /* Returns the last page after `low` whose first key is not larger than `key`; else `low`. */
-static uint32_t page_of_key(const struct pages *p, uint32_t low, struct slice key)
+static inline uint32_t page_of_prefix(const struct pages *p, uint32_t low, struct slice key,
+                                      struct prefix prefix)
 {
-    struct prefix prefix = prefix_of(key);
     uint32_t step = 1;
     while (has_begun(p, low + step, key, prefix)) {
         low += step;
@@ -120,10 +123,16 @@ static uint32_t page_of_key(const struct pages *p, uint32_t low, struct slice ke
     return low;
 }
 
+static uint32_t page_of_key(const struct pages *p, uint32_t low, struct slice key)
+{
+    return page_of_prefix(p, low, key, prefix_of(key));
+}
+
 /* @param page  where the search begins if the key is not before it */
 static uint32_t page_near(const struct pages *p, uint32_t page, struct slice key)
 {
-    return page_of_key(p, page > 0 && has_begun(p, page, key, prefix_of(key)) ? page : 0, key);
+    struct prefix prefix = prefix_of(key);
+    return page_of_prefix(p, page > 0 && has_begun(p, page, key, prefix) ? page : 0, key, prefix);
 }
 
 /* Prefetch a page, or each step of a search in it would wait for memory. Always inlined, because
@@ -139,6 +148,9 @@ static inline __attribute__((always_inline)) void prefetch_if(bool is_new, const
 
 void pages_expect(struct pages_cursor *c, struct slice key)
 {
+    if (c->pages->count == 0) {
+        return;
+    }
     uint32_t before = c->page;
     c->page = page_near(c->pages, before, key);
     prefetch_if(c->page != before, c->pages, c->page);

@@ -11,14 +11,10 @@
 #include "pipeline/state/store_manifest.h"
 #include "pipeline/state/store_options.h"
 
-/* Pages with more bytes are set aside before a write. The write adds less than BATCH_BYTES_MAX, and
- * first waits for the tables if the older and the new pages together exceed
- * STORE_MEMTABLES_BYTES. */
-#define PAGES_BYTES_MAX (STORE_MEMTABLES_BYTES - BATCH_BYTES_MAX)
-#define BATCH_BYTES_MAX (16 * MIB) /* or twice as much, if half of it replaces entries */
-#define SAMPLE_BYTES    (32 * KIB)
+/* A larger batch goes to the tables at once. With a large allowance, it may be twice as large. */
+#define BATCH_BYTES_MAX (16 * MIB)
 
-/* The log may be LOG_FACTOR times as large as the pages, within these bounds. */
+/* The log may be LOG_FACTOR times as large as the pages, within these bounds; and always twice. */
 #define LOG_FACTOR    8
 #define LOG_BYTES_MIN (8 * MIB)
 #define LOG_BYTES_MAX (128 * MIB)
@@ -40,6 +36,7 @@ struct recent *recent_create(void)
     struct recent *r = memory_alloc(sizeof *r);
     *r = (struct recent){.pages = pages_create(),
                          .older = pages_create(),
+                         .allowance.cache_bytes = LIMIT_BLOCK_CACHE_BYTES,
                          .bounds = time_bounds_create(),
                          .ends = group_ends_create()};
     pthread_mutex_init(&r->lock, NULL);
@@ -75,52 +72,55 @@ void recent_release(struct recent *r, struct recent_view *v)
     }
 }
 
-/* A sample of a batch: the change at every SAMPLE_BYTES of its keys and values. */
-struct sample {
-    struct recent_view view;
-    size_t bytes;    /* so far */
-    size_t replaced; /* estimated bytes that replace entries of the pages */
-};
+/* --- memory --- */
 
-static void sample_change(void *context, enum store_change change, enum store_family f,
-                          struct slice key, struct slice value)
+static void fit_cache(struct rocksdb_store *s)
 {
-    struct sample *s = context;
-    size_t size = f == STORE_STATE ? key.size + value.size : 0;
-    size_t marks = (s->bytes + size) / SAMPLE_BYTES - s->bytes / SAMPLE_BYTES;
-    struct sorted_change old;
-    s->bytes += size;
-    if (marks > 0 && change == STORE_PUT && recent_view_find(&s->view, key, &old)) {
-        size_t old_size = key.size + old.value_size;
-        s->replaced +=
-            marks * (SAMPLE_BYTES * (uint64_t)(old_size < size ? old_size : size) / size);
+    const struct recent *r = s->recent;
+    size_t bytes = allowance_of_cache(&r->allowance, r->pages->bytes + r->older->bytes);
+    if (bytes != rocksdb_cache_get_capacity(s->cache)) {
+        rocksdb_cache_set_capacity(s->cache, bytes);
     }
 }
 
-/* Whether the pages have room, and at least half of the batch replaces what they have. Such states
- * are likely to change again, and the tables would sort, compress and search them for nothing. */
-static bool mostly_replaces(struct recent *r, const struct store_batch *b)
+void recent_set_cache(struct rocksdb_store *s, size_t bytes)
 {
-    struct sample s = {.bytes = 0};
-    {
-        LOCKED(&r->lock);
-        if (r->pages->count == 0 || r->pages->bytes > PAGES_BYTES_MAX) {
-            return false;
-        }
-        recent_share(r, &s.view);
-    }
-    store_batch_each(b, sample_change, &s);
-    recent_release(r, &s.view);
-    return s.replaced >= s.bytes / 2;
+    LOCKED(&s->recent->lock);
+    s->recent->allowance.cache_bytes = bytes;
+    fit_cache(s);
 }
 
-bool recent_takes(struct recent *r, const struct store_batch *b, struct sorted_changes *changes)
+/* Also brings the allowance up to date. */
+static size_t batch_bytes_max(struct rocksdb_store *s)
+{
+    uint64_t table_bytes = UINT64_MAX;
+    (void)rocksdb_property_int_cf(s->db, store_handle(s, STORE_STATE),
+                                  "rocksdb.live-sst-files-size", &table_bytes);
+    LOCKED(&s->recent->lock);
+    s->recent->allowance.table_bytes = table_bytes;
+    return allowance_is_large(&s->recent->allowance) ? 2 * BATCH_BYTES_MAX : BATCH_BYTES_MAX;
+}
+
+/* Whether the pages leave no room for a batch. */
+static bool has_full_pages(const struct recent *r)
+{
+    size_t growth = r->allowance.replaces ? BATCH_BYTES_MAX / 2 : BATCH_BYTES_MAX;
+    return r->pages->bytes + growth > allowance_of_recent(&r->allowance);
+}
+
+static bool has_room_for_both(const struct recent *r)
+{
+    return r->older->bytes + r->pages->bytes <= allowance_of_recent(&r->allowance);
+}
+
+bool recent_takes(struct rocksdb_store *s, const struct store_batch *b,
+                  struct sorted_changes *changes)
 {
     size_t bytes = store_batch_bytes_of(b, STORE_STATE);
-    bool fits = bytes < failpoint_limit("TIDEMILL_TEST_BULK_BYTES", BATCH_BYTES_MAX) ||
-                (bytes >= BATCH_BYTES_MAX && bytes < 2 * BATCH_BYTES_MAX && mostly_replaces(r, b));
+    bool fits =
+        bytes > 0 && bytes < failpoint_limit("TIDEMILL_TEST_BULK_BYTES", batch_bytes_max(s));
     *changes = (struct sorted_changes){0};
-    return bytes > 0 && fits && sorted_changes_init(changes, b, STORE_STATE);
+    return fits && sorted_changes_init(changes, b, STORE_STATE);
 }
 
 /* --- what the tables lack --- */
@@ -226,7 +226,10 @@ static bool may_be_below(void *context, struct slice key)
 void recent_merge(struct rocksdb_store *s, const struct sorted_changes *changes)
 {
     struct recent *r = s->recent;
+    uint64_t bytes = 0;
+    int64_t before = (int64_t)r->pages->bytes;
     for (uint32_t i = 0; i < changes->count; i++) {
+        bytes += (uint64_t)changes->items[i].key_size + changes->items[i].value_size;
         if (!changes->items[i].is_removal) {
             note_key(r, sorted_change_key(&changes->items[i]));
         }
@@ -238,18 +241,52 @@ void recent_merge(struct rocksdb_store *s, const struct sorted_changes *changes)
     struct pages_merge m = {changes, may_be_below, &below, wanted < most ? wanted : most};
     m.threads = m.threads > 0 ? m.threads : 1;
     r->work_bytes += WORK_BYTES_OF_RECORD + pages_merge(&r->pages, &m);
+    allowance_note_merge(&r->allowance, bytes, (int64_t)r->pages->bytes - before);
+    fit_cache(s);
 }
 
 /* --- catching up --- */
 
-static void set_aside(struct recent *r)
+static void set_aside(struct recent *r, bool keeps_pages)
 {
-    struct pages *empty = r->older;
+    pages_release(r->older);
     r->older = r->pages;
-    r->pages = empty;
+    r->pages = keeps_pages ? pages_share(r->older) : pages_create();
+    r->allowance.replaces = r->allowance.replaces && keeps_pages;
+    r->has_kept = keeps_pages;
     r->work_bytes = 0;
     change_log_set_aside(&r->log);
     group_ends_advance(r->ends);
+}
+
+static bool hides_nothing(void *context, struct slice key)
+{
+    (void)context;
+    (void)key;
+    return false;
+}
+
+/* The tables have the older pages now. Pages that were kept need not remember their removals. */
+static void release_older(struct recent *r)
+{
+    OWNED_ARENA keys = {0};
+    struct sorted_changes done = {0};
+    uint32_t capacity = 0;
+    struct pages_cursor older = {.pages = r->older};
+    struct pages_cursor newer = {.pages = r->pages};
+    for (struct sorted_change c; r->has_kept && pages_next(&older, &c);) {
+        if (c.is_removal && pages_find(&newer, sorted_change_key(&c), &c) && c.is_removal) {
+            c.key = arena_copy(&keys, c.key, c.key_size);
+            done.items = memory_room(done.items, done.count, &capacity, sizeof c);
+            done.items[done.count++] = c;
+        }
+    }
+    pages_release(r->older);
+    r->older = pages_create();
+    if (done.count > 0) {
+        (void)pages_merge(&r->pages, &(struct pages_merge){&done, hides_nothing, NULL, 1});
+    }
+    sorted_changes_deinit(&done);
 }
 
 /* After an error the older pages and their records in the log stay, and the next write tries
@@ -266,8 +303,8 @@ static int finish_older(struct rocksdb_store *s, struct error *e)
     rc = store_manifest_write(s, e);
     if (rc == 0) {
         change_log_removed_older(&r->log, s);
-        pages_release(r->older);
-        r->older = pages_create();
+        release_older(r);
+        fit_cache(s);
     }
     return rc;
 }
@@ -283,16 +320,17 @@ void recent_close(struct rocksdb_store *s)
 
 static bool is_time_to_catch_up(const struct recent *r)
 {
-    return r->pages->bytes > PAGES_BYTES_MAX || r->work_bytes > WORK_BYTES_MAX ||
-           r->log.bytes > failpoint_limit("TIDEMILL_TEST_CHANGES_BYTES", LOG_BYTES_MAX) ||
+    uint64_t log_max = max_u64(LOG_BYTES_MAX, 2 * r->pages->bytes);
+    return has_full_pages(r) || r->work_bytes > WORK_BYTES_MAX ||
+           r->log.bytes > failpoint_limit("TIDEMILL_TEST_CHANGES_BYTES", log_max) ||
            (r->log.bytes > LOG_BYTES_MIN && r->log.bytes > LOG_FACTOR * r->pages->bytes);
 }
 
 static int finish_older_if_due(struct rocksdb_store *s, struct error *e)
 {
     struct recent *r = s->recent;
-    bool may_go_on = catch_up_is_busy(&r->catch_up) && !is_time_to_catch_up(r) &&
-                     r->older->bytes + r->pages->bytes <= STORE_MEMTABLES_BYTES;
+    bool may_go_on =
+        catch_up_is_busy(&r->catch_up) && !is_time_to_catch_up(r) && has_room_for_both(r);
     return change_log_has_older(&r->log) && !may_go_on ? finish_older(s, e) : 0;
 }
 
@@ -303,9 +341,11 @@ static int catch_up_if_due(struct rocksdb_store *s, struct error *e)
     if (rc != 0 || !is_time_to_catch_up(r)) {
         return rc;
     }
-    set_aside(r);
+    /* Small pages are soon filled again. Keeping them would only collect keys that are not used. */
+    set_aside(r, !has_full_pages(r) && r->log.bytes >= 2 * r->pages->bytes &&
+                     r->log.bytes <= LOG_FACTOR * r->pages->bytes);
     catch_up_begin(&r->catch_up, s, r->older);
-    bool may_go_on = r->catch_up.has_thread && r->older->bytes <= STORE_MEMTABLES_BYTES;
+    bool may_go_on = r->catch_up.has_thread && has_room_for_both(r);
     return may_go_on ? 0 : finish_older(s, e);
 }
 
@@ -313,10 +353,10 @@ static int catch_up_fully(struct rocksdb_store *s, struct error *e)
 {
     struct recent *r = s->recent;
     int rc = change_log_has_older(&r->log) ? finish_older(s, e) : 0;
-    if (rc != 0 || r->log.bytes == 0) {
+    if (rc != 0 || (r->log.bytes == 0 && r->pages->count == 0)) {
         return rc;
     }
-    set_aside(r);
+    set_aside(r, false);
     return finish_older(s, e);
 }
 

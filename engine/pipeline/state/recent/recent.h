@@ -10,12 +10,16 @@
  * changes, or in the same write. Replaying them over tables that have the changes already does no
  * harm. Nothing else is written to the tables until the whole log is removed.
  *
+ * If only the log was too long, the new pages begin with all that the older ones have. So states
+ * that change all the time are never read from the tables.
+ *
  * @thread any. `lock` is taken after s->writing, and held for the whole of a write to STATE
  */
 #pragma once
 
 #include <pthread.h>
 
+#include "pipeline/state/recent/allowance.h"
 #include "pipeline/state/recent/catch_up.h"
 #include "pipeline/state/recent/change_log.h"
 #include "pipeline/state/recent/group_ends.h"
@@ -28,6 +32,8 @@ struct recent {
     pthread_mutex_t lock;     /**< protects the fields below */
     struct pages *pages;
     struct pages *older; /**< empty, unless the log has older records */
+    bool has_kept;       /**< `pages` began as a copy of the older ones */
+    struct allowance allowance;
     struct time_bounds *bounds;
     struct group_ends *ends;
     uint64_t write_count; /**< writes to STATE; a write invalidates the gaps that open walks find */
@@ -42,6 +48,9 @@ int recent_open(struct rocksdb_store *s, struct error *e);
 /** Call this before the store is closed. A file that is being written is waited for, and used. */
 void recent_close(struct rocksdb_store *s);
 
+/** @param bytes  the option state_cache. No lock is held */
+void recent_set_cache(struct rocksdb_store *s, size_t bytes);
+
 /** With `lock` held. The view stays as it is now. @owns the caller, until recent_release */
 void recent_share(struct recent *r, struct recent_view *v);
 void recent_release(struct recent *r, struct recent_view *v);
@@ -51,7 +60,8 @@ bool recent_tables_may_have(struct rocksdb_store *s, struct slice key);
 
 /** Sort a batch's changes of STATE, if they are to become recent changes. Else they go to the
  * tables at once. No lock is held. */
-bool recent_takes(struct recent *r, const struct store_batch *b, struct sorted_changes *changes);
+bool recent_takes(struct rocksdb_store *s, const struct store_batch *b,
+                  struct sorted_changes *changes);
 
 /* With both locks held: */
 

@@ -453,14 +453,14 @@ static void the_pages_and_the_log_stay_within_their_limits(void **state)
         write_large(x, 0, MIB + i);
         assert_in_range(recent_of(x)->log.bytes, 1, 10 * MIB);
     }
-    for (uint32_t key = 1; key <= 5; key++) {
+    for (uint32_t key = 1; key <= 9; key++) {
         write_large(x, key, 12 * MIB);
-        assert_in_range(recent_of(x)->pages->bytes, 1, LIMIT_MEMTABLE_BYTES * LIMIT_MEMTABLE_COUNT);
+        assert_in_range(recent_of(x)->pages->bytes, 1, 92 * MIB);
     }
     assert_int_equal(open_again(x), 0);
     assert_large(x->store, 0, MIB + 11);
     assert_large(x->store, 1, 12 * MIB);
-    assert_large(x->store, 5, 12 * MIB);
+    assert_large(x->store, 9, 12 * MIB);
 }
 
 /* So many MiB of states, from a key on, to both stores. @return whether they became recent ones */
@@ -470,7 +470,7 @@ static bool write_states(struct fixture *x, uint32_t first, uint32_t mib)
     char value[16 * KIB] = {0};
     for (uint32_t n = first; n < first + mib * (MIB / sizeof value); n++) {
         char key[GROWING_BYTES];
-        chance_bytes(&x->chance, value, 8);
+        chance_bytes(&x->chance, value, sizeof value);
         store_batch_put(b, STORE_STATE, growing_key(key, 0, n),
                         (struct slice){value, sizeof value});
     }
@@ -479,16 +479,63 @@ static bool write_states(struct fixture *x, uint32_t first, uint32_t mib)
     return recent_of(x)->pages->count > 0;
 }
 
-static void a_large_batch_stays_recent_only_if_it_mostly_replaces(void **state)
+static void a_large_batch_stays_recent_if_that_spares_the_tables(void **state)
 {
     struct fixture *x = *state;
-    assert_true(write_states(x, 0, 10));
-    assert_true(write_states(x, 0, 17));
-    assert_same(x->store, x->model, none, none);
+    assert_true(write_states(x, 0, 17)); /* the tables are empty */
+    assert_false(write_states(x, 0, 33));
+    assert_false(write_states(x, 0, 17));
+    assert_true(write_states(x, 0, 5));
+    assert_true(write_states(x, 0, 5));
+    assert_true(write_states(x, 0, 17)); /* the last changes have replaced others */
     assert_int_equal(open_again(x), 0);
     assert_same(x->store, x->model, none, none);
-    assert_false(write_states(x, 700, 17)); /* a third of these keys are known */
-    assert_same(x->store, x->model, none, none);
+}
+
+static void recent_changes_take_their_last_memory_from_the_cache(void **state)
+{
+    (void)state;
+    struct allowance a = {.cache_bytes = 16 * MIB, .table_bytes = GIB};
+    assert_int_equal(allowance_of_recent(&a), 48 * MIB);
+    allowance_note_merge(&a, 8 * MIB, MIB);
+    assert_int_equal(allowance_of_recent(&a), 92 * MIB);
+    assert_int_equal(allowance_of_cache(&a, 80 * MIB), 16 * MIB);
+    assert_int_equal(allowance_of_cache(&a, 90 * MIB), 6 * MIB);
+    assert_int_equal(allowance_of_cache(&a, GIB), 4 * MIB);
+}
+
+/* With the smaller limit for batches, a thread writes the pages while the next batches come. */
+static void pages_that_are_kept_do_what_memory_does(void **state)
+{
+    struct fixture *x = *state;
+    uint32_t kept = 0;
+    setenv("TIDEMILL_TEST_CHANGES_BYTES", "150000", 1);
+    for (uint32_t round = 0; round < rounds(200); round++) {
+        if (round == 100) {
+            assert_int_equal(open_again(x), 0);
+            setenv("TIDEMILL_TEST_BULK_BYTES", "20000", 1);
+        }
+        OWNED_BATCH *b = store_batch_create();
+        for (uint32_t n = 0; n < 80; n++) {
+            char key[KEY_BYTES];
+            char value[300];
+            struct time_key k = {sequences[n % 4], chance_below(&x->chance, 60)};
+            chance_bytes(&x->chance, value, sizeof value);
+            if (chance_below(&x->chance, 3) == 0) {
+                store_batch_remove(b, STORE_STATE, time_key_write(k, key));
+            } else {
+                store_batch_put(b, STORE_STATE, time_key_write(k, key),
+                                (struct slice){value, 100 + 2 * n});
+            }
+        }
+        assert_int_equal(store_write(x->store, b, true, NULL), 0);
+        assert_int_equal(store_write(x->model, b, true, NULL), 0);
+        kept += recent_of(x)->has_kept;
+        assert_int_equal(chance_below(&x->chance, 40) == 0 ? open_again(x) : 0, 0);
+        assert_same(x->store, x->model, none, none);
+        assert_same_reads(x);
+    }
+    assert_true(kept > 0);
 }
 
 /* --- files --- */
@@ -711,7 +758,9 @@ TEST_SUITE()
         TEST(deadlines_that_come_and_go_leave_nothing),
         TEST(a_walk_does_not_pass_what_was_removed_long_ago),
         TEST(the_pages_and_the_log_stay_within_their_limits),
-        TEST(a_large_batch_stays_recent_only_if_it_mostly_replaces),
+        TEST(recent_changes_take_their_last_memory_from_the_cache),
+        TEST(pages_that_are_kept_do_what_memory_does),
+        TEST(a_large_batch_stays_recent_if_that_spares_the_tables),
         TEST(a_copy_has_the_files_of_the_log),
         TEST(a_file_must_be_as_its_record_says_and_others_are_removed),
         TEST(the_log_needs_no_new_family_and_walks_do_not_find_it),
