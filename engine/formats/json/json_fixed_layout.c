@@ -153,6 +153,57 @@ static inline struct mill_cell cell_of_string(struct slice value)
     return cell_bytes(MILL_STRING, (struct slice){value.data + 1, value.size - 2});
 }
 
+/* @param count  from 1 to DIGITS_MAX */
+static inline double value_of_digits(const char *at, uint32_t count)
+{
+    return (double)(count <= 8 ? json_digits_value(at, count)
+                               : json_digits_value(at, count - 8) * 100000000 +
+                                     json_digits_value(at + count - 8, 8));
+}
+
+/* Find the end of a short number without an exponent, and read it in the same step.
+ * @return as plain_end_of_value; NULL for any other value */
+static inline const char *read_short_number(const char *at, const char *end, struct mill_cell *cell,
+                                            bool *is_sure)
+{
+    const char *first = at + (*at == '-');
+    uint32_t whole = json_count_digits(first);
+    uint32_t places = first[whole] == '.' ? json_count_digits(first + whole + 1) : 0;
+    const char *after = first + whole + (places > 0) + places;
+    if (whole == 0 || (*first == '0' && whole > 1) || after - at > DIGITS_MAX || after >= end ||
+        (*after != ',' && *after != '}')) {
+        return NULL;
+    }
+    double v = value_of_digits(first, whole);
+    uint16_t known = 0;
+    if (places > 0) { /* only the division rounds */
+        v = (v * exact_powers[places] + value_of_digits(after - places, places)) /
+            exact_powers[places];
+        known =
+            json_known_of_fraction((struct slice){at, (size_t)(after - at)}, v, (int32_t)places);
+    }
+    *is_sure = *is_sure && places == 0 && first == at;
+    *cell = (struct mill_cell){
+        .kind = MILL_NUMBER, .known = known, .len = 1, .num = first == at ? v : -v};
+    return after;
+}
+
+/* @return as plain_end_of_value */
+static inline const char *read_wanted(const char *at, const char *end, struct mill_cell *cell,
+                                      bool *is_sure)
+{
+    const char *after = *at == '"' ? NULL : read_short_number(at, end, cell, is_sure);
+    if (after != NULL) {
+        return after;
+    }
+    after = plain_end_of_value(at, end, is_sure);
+    if (after != NULL) {
+        struct slice value = {at, (size_t)(after - at)};
+        *cell = *at == '"' ? cell_of_string(value) : json_plain_cell(value);
+    }
+    return after;
+}
+
 /* Read the record that a text begins with. @return where it ends; NULL: it does not fit */
 static inline const char *read_record(const struct json_fixed_layout *s, const char *at,
                                       const char *end, const struct decoder_rows *into,
@@ -171,20 +222,19 @@ static inline const char *read_record(const struct json_fixed_layout *s, const c
         for (const struct json_fixed *stop = fixed + run->fixed_count; fixed < stop; fixed++) {
             struct slice value = {at + fixed->offset, fixed->shape.size};
             into->columns[fixed->field][into->at] =
-                fixed->shape.is_string ? cell_of_string(value) : json_number_cell(value);
+                fixed->shape.is_string
+                    ? cell_of_string(value)
+                    : cell_number(value_of_digits(value.data, fixed->shape.size));
         }
         const char *start = at + run->size;
         if (run == last) {
             return start;
         }
-        at = plain_end_of_value(start, end, is_sure);
+        at = run->field < 0
+                 ? plain_end_of_value(start, end, is_sure)
+                 : read_wanted(start, end, &into->columns[run->field][into->at], is_sure);
         if (at == NULL) {
             return NULL;
-        }
-        if (run->field >= 0) {
-            struct slice value = {start, (size_t)(at - start)};
-            into->columns[run->field][into->at] =
-                *start == '"' ? cell_of_string(value) : json_plain_cell(value);
         }
     }
 }

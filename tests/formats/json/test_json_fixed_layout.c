@@ -8,6 +8,7 @@
 #include "decoders.h"
 #include "formats/json/json_fixed_layout.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/json/json_number.h"
 #include "pipeline/format/records.h"
 #include "testing.h"
 
@@ -123,6 +124,29 @@ static void a_changed_line_is_read_as_the_walk_reads_it(void **state)
     change_each_byte("{\"id\":\"\",\"kind\":\"\",\"n\":-1,\"time\":1}");
 }
 
+static void a_number_is_read_as_the_walk_reads_it(void **state)
+{
+    (void)state;
+    struct chance c = {3};
+    struct reading taught;
+    begin(&taught);
+    for (uint32_t round = 0; round < rounds(5000); round++) {
+        char line[32] = "{\"n\":";
+        struct slice token = {line + 5, 1 + chance_below(&c, 18)};
+        for (size_t i = 0; i < token.size; i++) {
+            line[5 + i] = "-0000123456789."[(i > 0) + chance_below(&c, 14)];
+        }
+        line[5 + token.size] = '}';
+        (void)read_line(&taught, line);
+        struct mill_cell wanted = json_number_cell(token);
+        const struct mill_cell *cell = taught.records->columns[2];
+        assert_int_equal(taught.records->count, 1);
+        assert_true(cell->kind == wanted.kind && cell->known == wanted.known);
+        assert_true(wanted.kind == MILL_BAD || cell->u64 == wanted.u64);
+    }
+    end(&taught);
+}
+
 static void a_line_that_is_cut_or_goes_on_does_not_fit(void **state)
 {
     (void)state;
@@ -193,6 +217,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_value_that_changes_its_size_becomes_free),
         cmocka_unit_test(a_changed_line_is_read_as_the_walk_reads_it),
+        cmocka_unit_test(a_number_is_read_as_the_walk_reads_it),
         cmocka_unit_test(a_line_that_is_cut_or_goes_on_does_not_fit),
         cmocka_unit_test(lines_are_cut_where_their_records_end),
         cmocka_unit_test(a_fixed_layout_of_several_lines_reads_no_file_of_lines),

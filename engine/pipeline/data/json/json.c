@@ -69,18 +69,30 @@ void mill_json_boolean(struct buffer *b, bool v)
 }
 
 /* Two digits at a time, because each division must wait for the previous division. */
+/* Returns a number below 10^8 as eight digits, the first in the lowest byte. Each step splits all
+ * parts of the word at once. */
+static inline uint64_t eight_digits_of(uint64_t v)
+{
+    uint64_t fours = v / 10000 | v % 10000 << 32;
+    uint64_t hundreds = fours * 10486 >> 20 & 0x0000007f0000007fu;
+    uint64_t twos = hundreds | (fours - hundreds * 100) << 16;
+    uint64_t tens = twos * 103 >> 10 & 0x000f000f000f000fu;
+    return tens | (twos - tens * 10) << 8;
+}
+
 void mill_json_uint64(struct buffer *b, uint64_t v)
 {
-    char digits[20];
-    size_t at = sizeof digits;
+    enum { WORDS = 3, BASE = 100000000 };
+    uint64_t words[WORDS];
+    uint64_t digits = 0;
+    size_t first = WORDS;
     do {
-        unsigned two = (unsigned)(v % 100);
-        v /= 100;
-        digits[--at] = (char)('0' + two % 10);
-        digits[--at] = (char)('0' + two / 10);
+        digits = eight_digits_of(v % BASE);
+        words[--first] = digits | 0x3030303030303030u;
+        v /= BASE;
     } while (v > 0);
-    at += digits[at] == '0';
-    mill_json_raw(b, digits + at, sizeof digits - at);
+    size_t at = first * sizeof *words + (size_t)__builtin_ctzll(digits | (uint64_t)1 << 56) / 8;
+    mill_json_raw(b, (const char *)words + at, sizeof words - at);
 }
 
 void mill_json_int64(struct buffer *b, int64_t v)

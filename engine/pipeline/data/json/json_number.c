@@ -13,7 +13,6 @@
 
 #define EXACT_INTEGER_MAX ((uint64_t)1 << 53)
 #define EXACT_DIGITS_MAX  15
-#define PLAIN_MIN         1e-4 /* smaller numbers are written with an exponent */
 #define COPY_BYTES        64
 
 /* Digits as they stand, the point taken out: digits * 10^exponent. */
@@ -152,7 +151,7 @@ static bool exact_number(const struct decimal *d, double *v)
     return true;
 }
 
-/* The value of 8 digits, by three multiplications. @return -1 if they are not all digits */
+/* The value of 8 digits. @return -1 if they are not all digits */
 static int64_t eight_digits(const char *at)
 {
     uint64_t word = 0;
@@ -161,9 +160,7 @@ static int64_t eight_digits(const char *at)
         0) {
         return -1;
     }
-    word = (word & 0x0f0f0f0f0f0f0f0fu) * (10 << 8 | 1) >> 8;
-    word = (word & 0x00ff00ff00ff00ffu) * (100 << 16 | 1) >> 16;
-    return (int64_t)((word & 0x0000ffff0000ffffu) * (10000ull << 32 | 1) >> 32);
+    return json_digits_value(at, 8);
 }
 
 static inline const char *add_digits(const char *at, const char *end, int64_t *number)
@@ -172,14 +169,6 @@ static inline const char *add_digits(const char *at, const char *end, int64_t *n
         *number = *number * 10 + digit;
     }
     return at;
-}
-
-/* Only a zero at the end, or very many after the point, set a short fraction apart from its text.
- */
-static inline uint16_t known_of_fraction(struct slice token, double v, int32_t places)
-{
-    bool is_usual = token.data[token.size - 1] != '0' && fabs(v) >= PLAIN_MIN;
-    return is_usual ? 0 : (uint16_t)(MILL_MAY_NEED_TEXT + MILL_PLACE * places);
 }
 
 __attribute__((noinline)) static struct mill_cell any_number(struct slice token)
@@ -201,7 +190,7 @@ __attribute__((noinline)) static struct mill_cell any_number(struct slice token)
     if (d.has_exponent || token.size > EXACT_DIGITS_MAX + 1) {
         cell.known = MILL_MAY_NEED_TEXT | (long_integer_is(token) ? MILL_IS_LONG : 0);
     } else {
-        cell.known = known_of_fraction(token, cell.num, -d.exponent);
+        cell.known = json_known_of_fraction(token, cell.num, -d.exponent);
     }
     return cell;
 }
@@ -231,6 +220,6 @@ struct mill_cell json_number_cell(struct slice token)
     int32_t places = (int32_t)(end - point - 1);
     double v = (double)digits / exact_powers[places];
     struct mill_cell cell = cell_number(is_negative ? -v : v);
-    cell.known = known_of_fraction(token, v, places);
+    cell.known = json_known_of_fraction(token, v, places);
     return cell;
 }

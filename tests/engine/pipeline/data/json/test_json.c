@@ -109,6 +109,14 @@ static void integers_are_written_in_full(void **state)
     wrote("0");
     mill_json_uint64(&out, UINT64_MAX);
     wrote("18446744073709551615");
+    struct chance c = {5};
+    for (uint64_t i = 0; i < 30000; i++) {
+        char text[24];
+        uint64_t v = i < 10000 ? i * 10001 : i < 20000 ? i * 100000000 : chance_next(&c) >> i % 64;
+        snprintf(text, sizeof text, "%llu", (unsigned long long)v);
+        mill_json_uint64(&out, v);
+        wrote(text);
+    }
 }
 
 static void words_are_written_as_they_are(void **state)
