@@ -22,14 +22,18 @@ M.OBJECT = { __metatable = false }
 local NOTED_MAX = 4096
 local noted = { count = 0, room = 0 }
 
-local function clear_noted(unmarks)
-   for i = 1, noted.count do
-      local t = noted[i]
-      noted[i] = false
-      if unmarks and debug.getmetatable(t) == M.OBJECT and next(t) ~= nil then
-         debug.setmetatable(t, nil)
-      end
+local function clear_one(i, unmarks)
+   local t = noted[i]
+   noted[i] = false
+   if unmarks and debug.getmetatable(t) == M.OBJECT and next(t) ~= nil then
+      debug.setmetatable(t, nil)
    end
+end
+
+--- Most calls make one object. It takes no loop, which would end the trace of the calls.
+local function clear_noted(unmarks)
+   clear_one(1, unmarks)
+   for i = 2, noted.count do clear_one(i, unmarks) end
    noted.count = 0
 end
 

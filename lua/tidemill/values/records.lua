@@ -103,7 +103,7 @@ local function pick_one(result, texts, e, name)
    local text = (type(value) == "number" or type(value) == "nil") and spelling_of(e, name)
    result[name] = copy(value)
    if text then
-      texts = texts or {}
+      texts = texts or new_table(0, 2)
       texts[name] = text
    end
    return texts

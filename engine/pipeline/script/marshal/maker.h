@@ -158,7 +158,7 @@ static inline TValue *place_of(lua_State *L, GCtab *t, GCstr *name)
 
 static inline void add_text(lua_State *L, GCtab **texts, const TValue *name, struct slice text)
 {
-    *texts = *texts != NULL ? *texts : lj_tab_new(L, 0, 0);
+    *texts = *texts != NULL ? *texts : new_object(L, 1);
     GCstr *s = lj_str_new(L, text.data, text.size);
     setstrV(L, lj_tab_set(L, *texts, name), s);
 }
