@@ -37,4 +37,23 @@ const struct mill_cell *mill_fields_want(struct mill_fields *f, const char *name
  * new, or the record has escapes or something unusual there. */
 void mill_fields_read(struct mill_fields *f, const char *text, size_t size);
 
+/* --- fields that travel with their record: data/json/parsed_fields.h --- */
+
+enum { MILL_PARSED_MAX = 16 };
+
+/* A record, and where its parsed fields are. All is borrowed. */
+struct mill_parsed {
+    const char *text;
+    uint32_t size;
+    uint32_t row; /* in each of the columns */
+    uint32_t count;
+    uint32_t names_hash;
+    const struct mill_cell *columns[MILL_PARSED_MAX];
+};
+
+/* Say that the fields that are wanted so far may come with a record, in that order. */
+void mill_fields_expect(struct mill_fields *f, uint32_t names_hash);
+/* Like mill_fields_read. The cell's `known` is the size of the parsed fields before its text. */
+void mill_fields_take(struct mill_fields *f, const struct mill_cell *record);
+
 #pragma GCC visibility pop

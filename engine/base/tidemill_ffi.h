@@ -31,7 +31,8 @@ struct mill_cell {
     uint16_t kind;  /* enum mill_kind */
     uint16_t known; /* of a string in a column: its number among those that come often, or 0; of a
                        part of a window: its version, if it is not the script's; of what was read
-                       from JSON: 1 for null, and enum mill_known for a number; else 0 */
+                       from JSON: 1 for null, and enum mill_known for a number; of a record for a
+                       stage's loop: the bytes of its parsed fields; else 0 */
     uint32_t len;   /* bytes at ptr */
     union {
         double num;
@@ -104,6 +105,12 @@ enum mill_call_outcome {
     MILL_CALL_LEFT_NONE = 2
 };
 
+/* The call for a record, whose group was made ahead. */
+struct mill_listed_call {
+    double time_ms;
+    bool has_next;
+};
+
 /* The running call of map_with_state: operators/state/calls.h. */
 struct mill_call {
     void *calls;     /* NULL: no stage runs */
@@ -116,10 +123,12 @@ struct mill_call {
     double time_ms;
     double woke_ms; /* for which its timer was set */
 
+    struct mill_listed_call *listed; /* by group */
+    uint32_t listed_end;             /* a call before this group needs no mill_call_next */
+
     /* Of match. */
-    struct mill_match *match; /* NULL: another operator runs */
     uint32_t wanted;          /* the steps about which the loop is to ask; a bit for each */
-    uint32_t reserved;
+    struct mill_match *match; /* NULL: another operator runs */
 };
 
 /* The records of one call. Which fields count depends on the segment's input kind. */
@@ -288,6 +297,8 @@ void mill_json_end(struct buffer *b);
 /* The cells of a field: those of the running chunk now, and of every chunk from now on. NULL when
  * there are as many columns as there may be. */
 const struct mill_cell *mill_records_field(struct mill_records *r, const char *name, size_t size);
+/* Whether the columns have just what a search in the text of each record finds. */
+bool mill_records_are_plain(const struct mill_records *r);
 /* A record as JSON, borrowed until the next chunk. */
 void mill_records_text(struct mill_records *r, uint32_t row, struct mill_slice *text);
 
@@ -447,6 +458,12 @@ int mill_shuffle_record(struct mill_shuffle *s, const struct buffer *key, const 
                         size_t size, uint32_t origin);
 int mill_shuffle_packed(struct mill_shuffle *s, const struct buffer *key,
                         const struct buffer *value, uint32_t origin);
+/* With the record's event time; NaN: it has none. */
+struct mill_parsed;
+int mill_shuffle_parsed(struct mill_shuffle *s, const struct buffer *key,
+                        const struct mill_parsed *record, double time_ms, uint32_t origin);
+int mill_shuffle_timed(struct mill_shuffle *s, const struct buffer *key, const struct buffer *value,
+                       double time_ms, uint32_t origin);
 
 /* Begin a record for a join: its time, and until when it may meet others. Msgpack follows. */
 void mill_join_begin(struct buffer *value, double time_ms, double until_ms);
@@ -537,8 +554,6 @@ bool mill_call_next(struct mill_call *shared, uint32_t i);
 /* Set a timer of the running call's key. @param time_ms  0 cancels it  @param name  an encoded key,
  * or NULL. @return enum mill_wake */
 uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct buffer *name);
-/* Begin a record that comes to the stage with its time. Msgpack follows. */
-void mill_timed_begin(struct buffer *value, double time_ms, uint32_t input);
 
 /* --- the calls of match: operators/match/matcher.h. Steps, rows and records count from 0. --- */
 /* Make the next match that waits for a step the current match. @return false: no such match */

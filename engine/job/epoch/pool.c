@@ -34,10 +34,6 @@ static int run(struct pool_worker *w, struct task *t)
     case TASK_FEED:
         return feed_run(w->host, t->feed, &t->error);
     case TASK_SEAL:
-        if (t->stage.is_second_pass) {
-            host_seal_second_pass(w->host, t->stage.stage);
-            return 0;
-        }
         return host_seal_stage(w->host, t->stage.stage, &t->error);
     case TASK_SHARD:
         return stage_run(w->host, &t->stage, &t->error);

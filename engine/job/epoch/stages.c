@@ -174,12 +174,11 @@ static struct stage_migration migration_of(struct stages *s, const struct stage_
 /* --- running --- */
 
 /* seal and run return how many tasks they have posted. */
-static uint32_t seal(struct stages *s, uint32_t stage, bool is_second_pass)
+static uint32_t seal(struct stages *s, uint32_t stage)
 {
     for (uint32_t w = 0; w < s->pool->worker_count; w++) {
         struct task *t = pool_task(TASK_SEAL);
         t->stage.stage = stage;
-        t->stage.is_second_pass = is_second_pass;
         pool_pin(s->pool, w, t);
     }
     return s->pool->worker_count;
@@ -339,16 +338,17 @@ static bool is_skipped(const struct stages *s, uint32_t stage)
 void stages_post(struct stages *s, struct epoch *epoch)
 {
     uint32_t stage = epoch->stage / STAGES_STEPS;
-    bool is_seal = epoch->stage % 2 == 0;
+    uint32_t step = epoch->stage % STAGES_STEPS;
     uint32_t count = 0;
     if (epoch->stage == 0) {
         s->skips_readers = lacks_refresh(s, epoch->clock_ms);
     }
-    if (epoch->stage % STAGES_STEPS < 2) {
-        bool runs = !is_seal && !is_skipped(s, stage);
-        count = is_seal ? seal(s, stage, false) : runs ? run(s, stage, epoch) : 0;
+    if (step == 0) {
+        count = seal(s, stage);
+    } else if (step == 1) {
+        count = is_skipped(s, stage) ? 0 : run(s, stage, epoch);
     } else if (second_pass_until(s, stage) != WATERMARK_NONE) {
-        count = is_seal ? seal(s, stage, true) : run_second_pass(s, stage, epoch->clock_ms);
+        count = run_second_pass(s, stage, epoch->clock_ms);
     }
     epoch_stage_posted(epoch, count);
 }

@@ -2,7 +2,7 @@
  * The stages of a running epoch: their tasks for the workers, and queries that do not run them.
  *
  * A stage runs in two steps: every worker seals its own input, then free workers take one shard of
- * keys after the other. When the input ends, a stage may ask for both steps once more.
+ * keys after the other. When the input ends, a stage may ask for the second step once more.
  *
  * Owner: the coordinator.
  */
@@ -50,7 +50,7 @@ void stages_stop_asking(struct stages *s);
 /** Whether the epoch waits, because a server is down. */
 bool stages_wait_for_server(const struct stages *s);
 
-#define STAGES_STEPS 4 /* of each stage */
+#define STAGES_STEPS 3 /* of each stage: seal, run, and a second pass */
 /** Post the tasks of the next step, which epoch.stage counts. */
 void stages_post(struct stages *s, struct epoch *epoch);
 

@@ -105,7 +105,6 @@ int session_items_apply(struct session_items *s, struct parts *parts, struct sli
     struct mill_shuffle *many = &s->many;
     struct merge merge = {0};
     int rc = spill_items(s, e);
-    shuffle_seal(many);
     s->merge = &merge;
     rc = rc == 0 ? merge_open(&merge, &many, 1, shard_of_group(0), e) : rc;
     rc = rc == 0 ? apply_sorted(s, parts, key, e) : rc;

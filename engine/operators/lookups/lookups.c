@@ -324,15 +324,16 @@ static int find_outcomes(struct lookup *l, const struct stage_chunk *c, struct e
         shuffle_clear(&l->by_key);
         rc = collect_keys(l, c, &found, e);
     }
-    shuffle_seal(&l->by_key);
     l->server.hits += is_repeated ? 0 : found.hits;
     rc = rc == 0 ? outcomes_find(&l->outcomes, &l->by_key, &l->asking, c, e) : rc;
     const struct mill_shuffle *outcomes = l->outcomes.found;
     l->fits = found.fits && outcomes->run_count == 0;
-    for (uint32_t i = 0; rc == 0 && l->fits && i < outcomes->count; i++) {
-        const struct shuffle_entry *entry = &outcomes->entries[i];
-        known_keys_set(&l->known, (struct slice){entry->key, entry->key_size},
-                       outcome_of(&entry->cell));
+    for (uint32_t shard = 0; rc == 0 && l->fits && shard < SHARD_COUNT; shard++) {
+        for (uint32_t i = 0; i < outcomes->lanes[shard].count; i++) {
+            const struct shuffle_entry *entry = outcomes->lanes[shard].entries[i];
+            known_keys_set(&l->known, (struct slice){entry->key, entry->key_size},
+                           outcome_of(&entry->cell));
+        }
     }
     return rc;
 }
@@ -350,7 +351,6 @@ static int sort_by_key(struct lookup *l, struct error *e)
         bool is_wanted = key.size > 0 && !known_keys_get(&l->known, key, &outcome);
         rc = is_wanted ? outcomes_add_entry(&l->by_key, key, number, &no_value, e) : 0;
     }
-    shuffle_seal(&l->by_key);
     return rc;
 }
 
@@ -381,7 +381,6 @@ static int sort_by_number(struct lookup *l, struct error *e)
         rc = rc == 1 ? outcomes_add_entry(&l->by_number, one_key, number, &found.entry->cell, e)
                      : rc;
     }
-    shuffle_seal(&l->by_number);
     return rc;
 }
 

@@ -232,7 +232,6 @@ int outcomes_find(struct outcomes *o, struct mill_shuffle *keys, struct asking *
     arena_deinit(&s.missing_keys);
     buffer_deinit(&s.bytes);
     if (rc == 0) {
-        shuffle_seal(s.into);
         *o = (struct outcomes){s.into, o->found, epoch->number, epoch->time_ms};
     }
     shuffle_clear(o->spare);

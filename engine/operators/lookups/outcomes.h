@@ -12,7 +12,7 @@
 #include "pipeline/stage/stage_chunk.h"
 
 struct outcomes {
-    struct mill_shuffle *found; /**< by key, sealed; its cells are for outcome_of */
+    struct mill_shuffle *found; /**< by key; its cells are for outcome_of */
     struct mill_shuffle *spare;
     uint64_t epoch; /**< `found` belongs to this epoch and time_ms */
     int64_t time_ms;
@@ -22,7 +22,7 @@ void outcomes_init(struct outcomes *o, const char *spill_folder, size_t bytes_ma
 void outcomes_deinit(struct outcomes *o);
 
 /** Fill `found`.
- *  @param keys  sealed. The least origin of a key is its place among the keys of the batch, from 1
+ *  @param keys  the least origin of a key is its place among the keys of the batch, from 1
  *  @return 0, as asking_run, or an error of the store or the disk */
 int outcomes_find(struct outcomes *o, struct mill_shuffle *keys, struct asking *a,
                   const struct stage_chunk *c, struct error *e);

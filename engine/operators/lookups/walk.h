@@ -8,7 +8,7 @@
 #include "pipeline/flow/share.h"
 
 struct walk {
-    struct mill_shuffle *const *shuffles; /**< sealed; borrowed */
+    struct mill_shuffle *const *shuffles; /**< borrowed */
     uint32_t count;
     uint32_t shards; /**< that are still to be opened, a bit for each */
     struct merge merge;

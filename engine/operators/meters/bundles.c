@@ -56,8 +56,10 @@ static int add_bundle(struct mill_shuffle *s, struct slice key, const double *nu
 int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffer *key,
                     const double *numbers, uint32_t width, uint32_t origin)
 {
-    uint32_t *at = &recent[hash_key(key->data, key->size) % RECENT_COUNT];
-    const struct shuffle_entry *latest = *at < s->count ? &s->entries[*at] : NULL;
+    uint64_t hash = hash_key(key->data, key->size);
+    const struct shuffle_lane *lane = &s->lanes[shard_of_group(key_group_of(hash))];
+    uint32_t *at = &recent[hash % RECENT_COUNT];
+    const struct shuffle_entry *latest = *at < lane->count ? lane->entries[*at] : NULL;
     uint32_t capacity = 1;
     if (latest != NULL && s->origin.carried == NULL &&
         slice_equal(key_of_entry(latest), buffer_slice(key))) {
@@ -76,7 +78,7 @@ int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffe
         capacity = capacity < ROWS_MAX ? capacity : ROWS_MAX;
     }
     int rc = add_bundle(s, buffer_slice(key), numbers, width, capacity, origin);
-    *at = s->count - 1;
+    *at = lane->count - 1;
     return rc;
 }
 
@@ -120,7 +122,7 @@ static int copy_row(struct dividing *d, const struct shuffle_entry *bundle, uint
     for (uint32_t i = 0; i < width; i++) {
         count += isnan(double_at(row, 1 + i)) ? 0 : 2;
     }
-    mill_timed_begin(&d->record, double_at(row, 0), 0);
+    buffer_clear(&d->record);
     mill_pack_array(&d->record, count);
     for (uint32_t i = 0; i < width; i++) {
         if (!isnan(double_at(row, 1 + i))) {
@@ -131,6 +133,7 @@ static int copy_row(struct dividing *d, const struct shuffle_entry *bundle, uint
     }
     struct shuffle_entry single = *bundle;
     single.cell = cell_bytes(MILL_PACKED, buffer_slice(&d->record));
+    shuffle_entry_set_time(&single, double_at(row, 0));
     return shuffle_put(d->singles, &single, e);
 }
 
@@ -194,7 +197,6 @@ int bundles_divide(struct bundles *b, struct mill_shuffle *singles, struct error
         b->is_open = rc == 0;
         rc = rc == 0 ? find_next(b, e) : rc;
     }
-    shuffle_seal(singles);
     buffer_deinit(&d.record);
     buffer_deinit(&d.key);
     return rc;

@@ -23,7 +23,8 @@ void calls_init(struct calls *c, struct stage_chunk *chunk, const struct call_ru
         .machine = machine,
         .before = memory_alloc(STAGE_CHUNK_GROUPS_MAX * sizeof *c->before),
     };
-    *c->shared = (struct mill_call){.calls = c};
+    *c->shared = (struct mill_call){
+        .calls = c, .listed = memory_alloc(STAGE_CHUNK_GROUPS_MAX * sizeof *c->shared->listed)};
     chunk->carries = true; /* its groups are added while the chunk runs */
     timers_init(&c->timers);
     buffer_init(&c->named, TIMERS_NAMED_BYTES_MAX);
@@ -31,6 +32,8 @@ void calls_init(struct calls *c, struct stage_chunk *chunk, const struct call_ru
 
 void calls_deinit(struct calls *c)
 {
+    memory_free(c->shared->listed);
+    c->shared->listed_end = 0;
     c->shared->calls = NULL;
     timers_deinit(&c->timers);
     buffer_deinit(&c->named);
@@ -190,19 +193,28 @@ static inline uint32_t next_timer(const struct calls *c, const struct call_key *
                           : TIMER_NONE;
 }
 
+static inline uint64_t timeout_after(const struct call_rules *r, const struct call_record *record)
+{
+    return (r->is_by_time ? record->time_ms : r->now_ms) + r->timeout_ms;
+}
+
+static inline void pass_record(struct calls *c, const struct call_record *record)
+{
+    struct call_cursor *at = &c->cursor;
+    at->out_of_order += c->rules.checks_order && record->time_ms < at->time_ms;
+    at->time_ms = max_u64(at->time_ms, record->time_ms);
+    at->record++;
+}
+
 static void begin_record(struct calls *c, const struct call_record *record)
 {
-    const struct call_rules *r = &c->rules;
-    struct call_cursor *at = &c->cursor;
-    at->out_of_order += r->checks_order && record->time_ms < at->time_ms;
-    at->time_ms = max_u64(at->time_ms, record->time_ms);
-    at->timer_ms = 0;
-    at->timer_calls = 0;
-    at->record++;
+    pass_record(c, record);
+    c->cursor.timer_ms = 0;
+    c->cursor.timer_calls = 0;
     c->shared->kind = MILL_CALL_RECORD;
     c->shared->time_ms = shown(c, record->time_ms);
-    if (r->timeout_ms > 0) {
-        set_timer(c, TIMER_TIMEOUT, (r->is_by_time ? record->time_ms : r->now_ms) + r->timeout_ms);
+    if (c->rules.timeout_ms > 0) {
+        set_timer(c, TIMER_TIMEOUT, timeout_after(&c->rules, record));
     }
 }
 
@@ -267,7 +279,7 @@ static struct carried carried_by_timer(const struct calls *c, const struct call_
     return (struct carried){.order = stage_chunk_order_at(c->chunk, time_ms)};
 }
 
-static void add_group(struct calls *c, struct call_key *k, const struct call_record *record)
+static inline void add_group(struct calls *c, struct call_key *k, const struct call_record *record)
 {
     struct host_chunk *chunk = &c->chunk->h->chunk;
     uint32_t i = c->chunk->group_count++;
@@ -286,7 +298,8 @@ static void add_group(struct calls *c, struct call_key *k, const struct call_rec
         chunk->groups[i].state = k->state;
         chunk->groups[i].changed = k->old_version > 0 ? GROUP_OLD : 0;
     }
-    chunk->cells[i] = record != NULL ? record->value : (struct mill_cell){.kind = MILL_EMPTY};
+    chunk->cells[i] =
+        record != NULL ? call_record_cell(record) : (struct mill_cell){.kind = MILL_EMPTY};
     chunk->carried[i] = record != NULL ? record->from : carried_by_timer(c, k);
 }
 
@@ -369,9 +382,66 @@ static void go_back(struct calls *c, uint32_t i)
     timers_undo(&c->timers, c->cursor.mark);
 }
 
+/* --- calls that are known ahead --- */
+
+/* Whether the key's timeout may come before one of its records, or after the last. */
+static bool may_time_out(const struct calls *c, const struct call_key *k)
+{
+    const struct call_rules *r = &c->rules;
+    uint64_t timeout_ms = stored_timeout(r, &k->times);
+    for (uint32_t i = k->first; i < k->first + k->count; i++) {
+        if (r->is_by_time && timeout_ms != 0 && timeout_ms < c->records[i].time_ms) {
+            return true;
+        }
+        timeout_ms = timeout_after(r, &c->records[i]);
+    }
+    return timeout_ms < r->due_ms;
+}
+
+static inline bool can_list(const struct calls *c, const struct call_key *k)
+{
+    return !c->rules.has_timers && c->machine == NULL && !c->is_open && k->is_complete &&
+           k->count > 0 && k->count <= STAGE_CHUNK_GROUPS_MAX - c->chunk->group_count &&
+           (c->rules.timeout_ms == 0 || !may_time_out(c, k));
+}
+
+/* The key's times are those for a state that is left. Without one, the stage ignores them. */
+static void list_key(struct calls *c, struct call_key *k)
+{
+    const struct call_record *last = &c->records[k->first + k->count - 1];
+    open_key(c, k);
+    for (const struct call_record *record = &c->records[k->first]; record <= last; record++) {
+        c->shared->listed[c->chunk->group_count] =
+            (struct mill_listed_call){shown(c, record->time_ms), record < last};
+        pass_record(c, record);
+        add_group(c, k, record);
+    }
+    if (c->rules.timeout_ms > 0) {
+        set_timer(c, TIMER_TIMEOUT, timeout_after(&c->rules, last));
+    }
+    if (c->rules.is_by_time) {
+        c->reached_ms = max_u64(c->reached_ms, last->time_ms + 1);
+    }
+    close_key(c, k);
+    c->shared->listed_end = c->chunk->group_count;
+}
+
+static void begin_listed(struct mill_call *shared, uint32_t i)
+{
+    shared->kind = MILL_CALL_RECORD;
+    shared->time_ms = shared->listed[i].time_ms;
+    shared->has_next = shared->listed[i].has_next;
+}
+
+/* --- the loop's requests --- */
+
 bool mill_call_next(struct mill_call *shared, uint32_t i)
 {
     struct calls *c = shared->calls;
+    if (i < shared->listed_end) {
+        begin_listed(shared, i);
+        return true;
+    }
     if (i < c->chunk->group_count) {
         go_back(c, i);
     }
@@ -379,6 +449,13 @@ bool mill_call_next(struct mill_call *shared, uint32_t i)
     end_call(c);
     for (; c->key < c->key_count; c->key++) {
         struct call_key *k = &c->keys[c->key];
+        if (can_list(c, k)) {
+            list_key(c, k);
+            continue;
+        }
+        if (i < shared->listed_end) {
+            break;
+        }
         if (!c->is_open) {
             open_key(c, k);
         }
@@ -392,7 +469,10 @@ bool mill_call_next(struct mill_call *shared, uint32_t i)
         }
         close_key(c, k);
     }
-    return false;
+    if (i < shared->listed_end) {
+        begin_listed(shared, i);
+    }
+    return i < shared->listed_end;
 }
 
 static bool add_next(void *context, uint32_t i)
@@ -406,6 +486,7 @@ int calls_run_round(struct calls *c, struct error *e)
         c->keys[c->key].group_count = 0;
     }
     timers_forget(&c->timers);
+    c->shared->listed_end = 0;
     int rc = stage_chunk_run_growing(c->chunk, add_next, c->shared, e);
     end_call(c);
     if (rc == 0 && c->is_damaged) {

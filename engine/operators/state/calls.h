@@ -4,9 +4,11 @@
  *     order of arrival   record record record │ timer timer
  *     order of time      record timer record record timer timer     at equal times: records first
  *
- * A call may set a timer that is due at once, so the calls are not known beforehand. The loop asks
- * for one call at a time (mill_call_next), and each becomes a group of the chunk. When the chunk
- * has STAGE_CHUNK_GROUPS_MAX groups, the stage takes the states over, and another *round* begins.
+ * Each call is a group of the chunk. Most keys have only records, and their calls are *listed*
+ * ahead, many keys at once. But a call may set a timer that is due at once, and a key times out
+ * only if a call has left it a state. For such keys the loop asks for one call at a time
+ * (mill_call_next). When the chunk has STAGE_CHUNK_GROUPS_MAX groups, the stage takes the states
+ * over, and another *round* begins.
  *
  * After an error the loop may go back to an earlier call of the same key (struct mill_trial). So
  * the cursor before each call of the round is kept.
@@ -43,8 +45,21 @@ struct call_record {
     struct mill_cell value;
     uint64_t time_ms;
     uint16_t input;
+    uint16_t parsed_size; /**< as in a shuffle's entry */
     struct carried from;
 };
+
+/** Returns a record's value for the stage's loop. Its bytes must not be copied. */
+static inline struct mill_cell call_record_cell(const struct call_record *r)
+{
+    struct mill_cell cell = r->value;
+    if (cell.kind == MILL_RECORD) {
+        cell.known = r->parsed_size;
+        __builtin_prefetch(cell.ptr - r->parsed_size);
+        __builtin_prefetch(cell.ptr);
+    }
+    return cell;
+}
 
 /** A key that has records or is due. */
 struct call_key {

@@ -54,7 +54,8 @@ static int give(struct duplicates *d, struct call_key *k, const struct call_reco
     k->has_new_state = true;
     int rc = stage_chunk_is_full(d->c) ? stage_chunk_flush(d->c, e) : 0;
     if (rc == 0) {
-        struct mill_group *g = stage_chunk_add_value(d->c, k->key, &r->value, false);
+        struct mill_cell value = call_record_cell(r);
+        struct mill_group *g = stage_chunk_add_value(d->c, k->key, &value, false);
         stage_chunk_carry(d->c, &r->from);
         g->start_ms = shown_ms;
         g->end_ms = shown_ms + 1;

@@ -430,8 +430,11 @@ static void add_record(struct with_state *w, const struct shuffle_entry *entry)
 {
     const struct call_rules *rules = &w->calls.rules;
     struct call_record *r = &w->records[w->record_count++];
-    *r = (struct call_record){
-        entry->cell, rules->now_ms, entry->input, {entry->order, entry->position}};
+    *r = (struct call_record){entry->cell,
+                              rules->now_ms,
+                              entry->input,
+                              entry->parsed_size,
+                              {entry->order, entry->position}};
     if (w->is_sorted) {
         r->time_ms = entry->order;
         r->from.order = stage_chunk_order_at(w->c, r->time_ms);
@@ -439,9 +442,11 @@ static void add_record(struct with_state *w, const struct shuffle_entry *entry)
         r->value = held_take_time(entry, rules->earliest_ms, &r->time_ms);
     }
     if (cell_has_bytes(&r->value) && (w->has_spilled || w->values.marks.run_count > 0)) {
-        r->value.ptr = arena_copy(&w->arena, r->value.ptr, r->value.len);
+        r->value.ptr =
+            arena_copy(&w->arena, r->value.ptr - r->parsed_size, r->value.len + r->parsed_size) +
+            r->parsed_size;
     } else if (cell_has_bytes(&r->value)) {
-        w->borrowed_bytes += r->value.len;
+        w->borrowed_bytes += sizeof *entry + sizeof *r + r->parsed_size + r->value.len;
     }
     w->keys[w->key_count - 1].count++;
 }

@@ -7,24 +7,22 @@
 /* @return 1 when the cursor has an entry, 0 at its end, or as merge_next */
 static int advance(struct merge_cursor *c, struct error *e)
 {
-    if (c->in_file) {
-        return run_reader_next(&c->reader, &c->entry, e);
+    if (c->at < c->sorted.count) {
+        shuffle_prefetch_values(c->sorted.items + c->at, c->sorted.items + c->sorted.count);
+        c->entry = c->sorted.items[c->at++].entry;
+        return 1;
     }
-    if (c->at == c->end) {
-        return packed_run_next(&c->packed, &c->entry, e);
-    }
-    const struct mill_shuffle *s = c->shuffle;
-    c->entry = s->entries[s->sorted[c->at++]];
-    shuffle_entries_prefetch(s->entries, s->sorted + c->at, c->end - c->at);
-    return 1;
+    c->entry = &c->copy;
+    return c->in_file ? run_reader_next(&c->reader, &c->copy, e)
+                      : packed_run_next(&c->packed, &c->copy, e);
 }
 
 static bool comes_before(const struct merge *m, uint32_t a, uint32_t b)
 {
     const struct merge_cursor *left = &m->cursors[a];
     const struct merge_cursor *right = &m->cursors[b];
-    int order = m->is_received ? shuffle_compare_received(&left->entry, &right->entry)
-                               : shuffle_compare(&left->entry, &right->entry);
+    int order = m->is_received ? shuffle_compare_received(left->entry, right->entry)
+                               : shuffle_compare(left->entry, right->entry);
     return order != 0 ? order < 0 : a < b;
 }
 
@@ -48,18 +46,37 @@ static void sift_down(struct merge *m, uint32_t at)
     }
 }
 
-static void add_cursors(struct merge *m, const struct mill_shuffle *s, uint32_t shard)
+/* Lanes that follow each other without a run between them. */
+struct lane_list {
+    const struct shuffle_lane **items;
+    uint32_t count;
+};
+
+static void add_lanes(struct merge *m, struct lane_list *lanes)
+{
+    if (lanes->count > 0) {
+        m->cursors[m->cursor_count++] =
+            (struct merge_cursor){.sorted = shuffle_sort(lanes->items, lanes->count)};
+        lanes->count = 0;
+    }
+}
+
+static void add_cursors(struct merge *m, const struct mill_shuffle *s, uint32_t shard,
+                        struct lane_list *lanes)
 {
     for (uint32_t run = 0; run < s->run_count; run++) {
         const uint64_t *offsets = s->runs[run].shard_offset;
+        add_lanes(m, lanes);
         struct merge_cursor *c = &m->cursors[m->cursor_count++];
         *c = (struct merge_cursor){.in_file = true};
         run_reader_init(&c->reader, &s->spill, offsets[shard], offsets[shard + 1]);
     }
-    m->cursors[m->cursor_count++] = (struct merge_cursor){
-        .shuffle = s, .at = s->shard_start[shard], .end = s->shard_start[shard + 1]};
+    if (s->lanes[shard].count > 0) {
+        lanes->items[lanes->count++] = &s->lanes[shard];
+    }
     for (uint32_t i = 0; i < s->packed_count; i++) {
         if (s->packed[i].shard == shard) {
+            add_lanes(m, lanes);
             m->cursors[m->cursor_count++] = (struct merge_cursor){.packed = s->packed[i]};
             m->is_received = true;
         }
@@ -77,9 +94,12 @@ int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t s
     }
     m->cursors = memory_alloc(count * sizeof *m->cursors);
     m->heap = memory_alloc(count * sizeof *m->heap);
+    struct lane_list lanes = {memory_alloc(shuffle_count * sizeof(struct shuffle_lane *)), 0};
     for (uint32_t i = 0; i < shuffle_count; i++) {
-        add_cursors(m, shuffles[i], shard);
+        add_cursors(m, shuffles[i], shard, &lanes);
     }
+    add_lanes(m, &lanes);
+    memory_free((void *)lanes.items);
     for (uint32_t i = 0; i < m->cursor_count; i++) {
         int rc = advance(&m->cursors[i], e);
         if (rc < 0) {
@@ -99,6 +119,7 @@ int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t s
 void merge_close(struct merge *m)
 {
     for (uint32_t i = 0; i < m->cursor_count; i++) {
+        memory_free(m->cursors[i].sorted.items);
         if (m->cursors[i].in_file) {
             run_reader_deinit(&m->cursors[i].reader);
         }
@@ -108,7 +129,7 @@ void merge_close(struct merge *m)
     *m = (struct merge){0};
 }
 
-int merge_next(struct merge *m, const struct shuffle_entry **entry, struct error *e)
+int merge_next_of_heap(struct merge *m, const struct shuffle_entry **entry, struct error *e)
 {
     WORKING_ON(WORK_SHUFFLE);
     if (m->started && m->heap_size > 0) {
@@ -125,6 +146,12 @@ int merge_next(struct merge *m, const struct shuffle_entry **entry, struct error
     if (m->heap_size == 0) {
         return 0;
     }
-    *entry = &m->cursors[m->heap[0]].entry;
+    struct merge_cursor *c = &m->cursors[m->heap[0]];
+    if (m->heap_size == 1 && c->at < c->sorted.count) {
+        m->next = c->sorted.items + c->at;
+        m->end = c->sorted.items + c->sorted.count;
+        c->at = c->sorted.count;
+    }
+    *entry = c->entry;
     return 1;
 }

@@ -1,11 +1,12 @@
 /*
  * Merging: all workers' runs of one shard as one sequence, in the order of shuffle_compare.
  *
- * A binary heap of cursors; one cursor is one run, in memory or in a file. With a single run, the
- * usual case of a small job, nothing is compared.
+ * The shard's lanes are sorted together, and are then one run. That is usually the only one, and
+ * nothing more is compared. Runs from files or from a cluster are merged by a binary heap of
+ * cursors.
  *
- * Reads sealed shuffles, which must not change meanwhile. @thread one at a time for each merge;
- * different shards of the same shuffles may be merged by different threads.
+ * The shuffles must not change meanwhile. @thread one at a time for each merge;
+ * the same shuffles may be merged by different threads.
  */
 #pragma once
 
@@ -14,10 +15,10 @@
 #include "pipeline/flow/shuffle.h"
 
 struct merge_cursor {
-    struct shuffle_entry entry; /**< the cursor's next entry */
-    const struct mill_shuffle *shuffle;
-    uint32_t at; /**< in memory: place in shuffle->sorted */
-    uint32_t end;
+    const struct shuffle_entry *entry; /**< the cursor's next entry: in a lane, or `copy` */
+    struct shuffle_refs sorted;        /**< if the cursor reads lanes */
+    uint32_t at;
+    struct shuffle_entry copy;
     struct packed_run packed; /**< the unread entries, if the cursor reads a packed run */
     bool in_file;
     struct run_reader reader;
@@ -28,19 +29,32 @@ struct merge {
     uint32_t cursor_count;
     uint32_t *heap; /**< indexes of cursors that have an entry */
     uint32_t heap_size;
+    const struct shuffle_ref *next; /**< the unread entries, once only lanes are left */
+    const struct shuffle_ref *end;
     bool started;
     bool is_received; /**< it reads runs of a cluster's instances */
 };
 
-/** @param shuffles  sealed; borrowed until merge_close
+/** @param shuffles  borrowed until merge_close
  *  @return 0; MILL_EIO or MILL_ECORRUPT (nothing is left open) */
 int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t shuffle_count,
                uint32_t shard, struct error *e);
 void merge_close(struct merge *m);
 
+/** For merge_next: take the next entry from the heap. */
+int merge_next_of_heap(struct merge *m, const struct shuffle_entry **entry, struct error *e);
+
 /** @param entry  out: borrowed until the next call
  *  @return 1, 0 at the end, MILL_EIO or MILL_ECORRUPT */
-int merge_next(struct merge *m, const struct shuffle_entry **entry, struct error *e);
+static inline int merge_next(struct merge *m, const struct shuffle_entry **entry, struct error *e)
+{
+    if (m->next == m->end) {
+        return merge_next_of_heap(m, entry, e);
+    }
+    shuffle_prefetch_values(m->next, m->end);
+    *entry = m->next++->entry;
+    return 1;
+}
 
 /** Whether the bytes of the last entry stay valid as long as the shuffles do. */
 static inline bool merge_is_in_memory(const struct merge *m)

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "pipeline/data/cell.h"
 #include "pipeline/data/numbers.h"
 #include "pipeline/data/varint.h"
 #include "pipeline/state/table.h"
@@ -32,7 +33,7 @@ static char *put_header(char *at, const struct shuffle_entry *entry, unsigned ex
                         : at;
 }
 
-void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, unsigned extras)
+static void add_untimed(struct buffer *into, const struct shuffle_entry *entry, unsigned extras)
 {
     size_t size = value_size(&entry->cell);
     int rc = buffer_reserve(into, HEADER_BYTES_MAX + entry->key_size + size);
@@ -43,9 +44,37 @@ void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, unsi
     if (kind_is_number(entry->cell.kind)) {
         bytes_put_u64(value, entry->cell.u64);
     } else if (size > 0) {
-        memcpy(value, entry->cell.ptr, size);
+        memmove(value, entry->cell.ptr, size);
     }
     into->size = (size_t)(value + size - into->data);
+}
+
+/* The header has the value's size. So the value is written first, behind room for the rest. */
+static void add_timed(struct buffer *into, const struct shuffle_entry *entry, unsigned extras)
+{
+    size_t begin = into->size;
+    size_t room = HEADER_BYTES_MAX + entry->key_size;
+    int rc = buffer_reserve(into, room);
+    check(rc == 0);
+    into->size += room;
+    mill_pack_array(into, 3);
+    mill_pack_number(into, (double)entry->time_ms);
+    mill_pack_number(into, entry->input);
+    bool is_value = cell_add_msgpack(&entry->cell, into);
+    check(is_value && !into->failed);
+    struct shuffle_entry wrapped = *entry;
+    wrapped.cell = cell_bytes(MILL_PACKED, slice_after(buffer_slice(into), begin + room));
+    into->size = begin;
+    add_untimed(into, &wrapped, extras); /* it finds room, so the buffer does not move */
+}
+
+void packed_run_add(struct buffer *into, const struct shuffle_entry *entry, unsigned extras)
+{
+    if (entry->has_time) {
+        add_timed(into, entry, extras);
+    } else {
+        add_untimed(into, entry, extras);
+    }
 }
 
 static void take_header(struct reader *r, struct shuffle_entry *entry)
@@ -59,6 +88,9 @@ static void take_header(struct reader *r, struct shuffle_entry *entry)
     entry->order = (tag & HAS_TIMES) != 0 ? varint_read(r) : 0;
     entry->origin = (tag & HAS_TIMES) != 0 ? varint_read(r) : 0;
     entry->position = (struct input_position){0};
+    entry->parsed_size = 0;
+    entry->has_time = false;
+    entry->time_ms = 0;
     if ((group & HAS_POSITION) != 0) {
         entry->position.partition = varint_read(r);
         entry->position.block = varint_read(r);

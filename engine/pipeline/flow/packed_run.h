@@ -7,6 +7,9 @@
  *     key
  *     f64, or `len` bytes
  *
+ * A record with a time travels as the msgpack array [time, input, value]. Parsed fields stay
+ * behind.
+ *
  * Order and origin travel only where they are times. Otherwise they mean nothing to the
  * receiver, which keeps equal keys in the order in which they came. A record's position travels for
  * the stages that order ties by it.

@@ -15,18 +15,13 @@
 #define FRAME_START offsetof(struct shuffle_entry, key_size)
 #define FRAME_BYTES (sizeof(struct shuffle_entry) - FRAME_START)
 
-static size_t value_bytes(const struct mill_cell *cell)
-{
-    return kind_is_number(cell->kind) ? 0 : cell->len;
-}
-
 /* The buffer has room for the largest entry. */
 static void append_entry(struct buffer *b, const struct shuffle_entry *entry)
 {
-    size_t size = value_bytes(&entry->cell);
+    size_t size = shuffle_value_size(entry);
     int rc = buffer_append(b, (const char *)entry + FRAME_START, FRAME_BYTES);
     rc = rc == 0 ? buffer_append(b, entry->key, entry->key_size) : rc;
-    rc = rc == 0 && size > 0 ? buffer_append(b, entry->cell.ptr, size) : rc;
+    rc = rc == 0 && size > 0 ? buffer_append(b, entry->cell.ptr - entry->parsed_size, size) : rc;
     check(rc == 0);
 }
 
@@ -37,19 +32,22 @@ static int write_out(struct spill *spill, struct buffer *b, struct error *e)
     return rc;
 }
 
-int run_file_write(struct spill *spill, const struct shuffle_entry *entries, const uint32_t *sorted,
-                   const uint32_t *shard_start, struct shuffle_run *run, struct error *e)
+int run_file_write(struct spill *spill, const struct shuffle_lane lanes[SHARD_COUNT],
+                   struct shuffle_run *run, struct error *e)
 {
     OWNED_BUFFER b = {.max =
                           WRITE_BYTES + FRAME_BYTES + KEY_BYTES_MAX + LIMIT_RECORD_BYTES_MAX + KIB};
     int rc = 0;
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
         run->shard_offset[shard] = spill->size + b.size;
-        for (uint32_t i = shard_start[shard]; i < shard_start[shard + 1] && rc == 0; i++) {
-            shuffle_entries_prefetch(entries, sorted + i, shard_start[SHARD_COUNT] - i);
-            append_entry(&b, &entries[sorted[i]]);
+        const struct shuffle_lane *lane = &lanes[shard];
+        struct shuffle_refs sorted = shuffle_sort(&lane, 1);
+        for (uint32_t i = 0; i < sorted.count && rc == 0; i++) {
+            shuffle_prefetch_values(sorted.items + i, sorted.items + sorted.count);
+            append_entry(&b, sorted.items[i].entry);
             rc = b.size >= WRITE_BYTES ? write_out(spill, &b, e) : 0;
         }
+        memory_free(sorted.items);
     }
     run->shard_offset[SHARD_COUNT] = spill->size + b.size;
     return rc == 0 ? write_out(spill, &b, e) : rc;
@@ -97,7 +95,7 @@ int run_reader_next(struct run_reader *r, struct shuffle_entry *entry, struct er
     }
     check(r->window.size - r->at >= FRAME_BYTES);
     memcpy((char *)entry + FRAME_START, r->window.data + r->at, FRAME_BYTES);
-    size_t size = FRAME_BYTES + entry->key_size + value_bytes(&entry->cell);
+    size_t size = FRAME_BYTES + entry->key_size + shuffle_value_size(entry);
     rc = fill(r, size, e);
     if (rc != 0) {
         return rc;
@@ -105,7 +103,7 @@ int run_reader_next(struct run_reader *r, struct shuffle_entry *entry, struct er
     check(r->window.size - r->at >= size);
     entry->key = r->window.data + r->at + FRAME_BYTES;
     if (!kind_is_number(entry->cell.kind)) {
-        entry->cell.ptr = entry->key + entry->key_size;
+        entry->cell.ptr = entry->key + entry->key_size + entry->parsed_size;
     }
     r->at += size;
     return 1;

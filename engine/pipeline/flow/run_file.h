@@ -1,7 +1,7 @@
 /*
  * Sorted runs in a spill file: writing one, and reading one shard of it entry by entry.
  *
- *     struct shuffle_entry from `key_size` on  key  [bytes of the value]
+ *     struct shuffle_entry from `key_size` on  key  [parsed fields]  [bytes of the value]
  *
  * Native byte order: a spill file does not outlive the process.
  */
@@ -11,60 +11,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/ffi.h"
-#include "base/hash.h"
-#include "base/limits.h"
 #include "base/spill.h"
-#include "pipeline/data/numbers.h"
-#include "pipeline/flow/position.h"
-
-/** A record, or a value of a table, on its way to a stage. */
-struct shuffle_entry {
-    const char *key;                /**< encoded; in the arena or in a table */
-    uint32_t key_size;              /**< bytes */
-    uint16_t key_group;             /**< of KEY_GROUP_COUNT */
-    uint16_t input;                 /**< of the stage, from 0 */
-    uint64_t order;                 /**< position of the block it came from */
-    uint64_t origin;                /**< place in the block: a record's offset, or its number */
-    struct mill_cell cell;          /**< NUMBER (len: values in it), STRING, PACKED or RECORD */
-    struct input_position position; /**< of a record; sorts before `origin` */
-};
-
-/** Returns an entry with a key, which it borrows, and that key's group. The rest is zero. */
-static inline struct shuffle_entry shuffle_entry_of(struct slice key)
-{
-    return (struct shuffle_entry){.key = key.data,
-                                  .key_size = (uint32_t)key.size,
-                                  .key_group = key_group_of(hash_key(key.data, key.size))};
-}
-
-/**
- * Prefetches the entries that come some steps later. Key order is not memory order, so each entry
- * would otherwise wait for several cache lines.
- * @param sorted, left  the remaining indexes, and their count
- */
-static inline void shuffle_entries_prefetch(const struct shuffle_entry *entries,
-                                            const uint32_t *sorted, uint32_t left)
-{
-    enum { AHEAD = 8, FAR = 2 * AHEAD, LINE = 64, LINES_MAX = 6 };
-    if (left <= FAR) {
-        return;
-    }
-    const struct shuffle_entry *next = &entries[sorted[AHEAD]];
-    uint32_t size = kind_is_number(next->cell.kind) ? 0 : next->cell.len;
-    const char *far = (const char *)&entries[sorted[FAR]];
-    /* Nothing here is aligned, so the last byte may be in one more line. */
-    __builtin_prefetch(far);
-    __builtin_prefetch(far + sizeof *entries - 1);
-    __builtin_prefetch(next->key);
-    __builtin_prefetch(next->key + next->key_size - 1);
-    for (uint32_t at = 0; at < size && at < LINES_MAX * LINE; at += LINE) {
-        __builtin_prefetch(next->cell.ptr + at);
-    }
-    if (size > 0) {
-        __builtin_prefetch(next->cell.ptr + size - 1);
-    }
-}
+#include "pipeline/flow/shuffle_lane.h"
 
 /** A sorted run: the entries that one spill wrote. */
 struct shuffle_run {
@@ -72,14 +20,12 @@ struct shuffle_run {
 };
 
 /**
- * Append sorted entries to a spill file.
- * @param sorted       indexes of entries, in order
- * @param shard_start  in sorted[]: where each shard begins; the last is the end
- * @param run          out: where the entries are in the file
+ * Sort the lanes of all shards, and append them to a spill file.
+ * @param run  out: where the entries are in the file
  * @return 0, MILL_ENOSPC, MILL_EIO
  */
-int run_file_write(struct spill *spill, const struct shuffle_entry *entries, const uint32_t *sorted,
-                   const uint32_t *shard_start, struct shuffle_run *run, struct error *e);
+int run_file_write(struct spill *spill, const struct shuffle_lane lanes[SHARD_COUNT],
+                   struct shuffle_run *run, struct error *e);
 
 struct run_reader {
     const struct spill *spill;

@@ -5,13 +5,13 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/json/parsed_fields.h"
 #include "pipeline/data/numbers.h"
 
-#define CAPACITY_MIN 1024 /* entries */
-
-/* Epochs after which unused memory is given back. With many more, the next large epoch often comes
- * first, and the memory is never freed. */
-#define JUDGED_AFTER 100
+#define KEPT_ENTRIES   1024 /* a lane keeps room for so many, however few an epoch had */
+#define COPIED_MAX     64   /* bytes of a table's value */
+#define WRITTEN_AHEAD  256  /* bytes */
+#define ENTRY_OVERHEAD (sizeof(void *) + sizeof(struct shuffle_ref))
 
 void shuffle_init(struct mill_shuffle *s, const char *spill_folder, size_t bytes_max)
 {
@@ -28,30 +28,63 @@ void shuffle_set_spread(struct mill_shuffle *s, enum spread spread, const struct
 
 void shuffle_deinit(struct mill_shuffle *s)
 {
-    arena_deinit(&s->keys);
-    arena_deinit(&s->arena);
+    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
+        arena_deinit(&s->lanes[shard].rows);
+        memory_free((void *)s->lanes[shard].entries);
+    }
     spill_close(&s->spill);
-    memory_free(s->entries);
-    memory_free(s->sorted);
-    memory_free(s->sort_keys);
     memory_free(s->runs);
     memory_free(s->packed);
     *s = (struct mill_shuffle){0};
 }
 
-static struct shuffle_entry *append(struct mill_shuffle *s)
+/* Begin a row. Its entry has only the key and the key group.
+ * @param value_size  bytes of room after the key */
+static inline struct shuffle_entry *append(struct mill_shuffle *s, struct slice key,
+                                           uint16_t key_group, size_t value_size)
 {
-    if (s->count == s->capacity) {
-        s->capacity = s->capacity == 0 ? CAPACITY_MIN : s->capacity * 2;
-        s->entries = memory_grow(s->entries, (size_t)s->capacity * sizeof *s->entries);
+    struct shuffle_lane *lane = &s->lanes[shard_of_group(key_group)];
+    size_t size = arena_rounded(sizeof(struct shuffle_entry) + key.size + value_size);
+    struct shuffle_entry *entry = arena_alloc(&lane->rows, size);
+    lane->entries =
+        memory_room((void *)lane->entries, lane->count, &lane->capacity, sizeof(void *));
+    lane->entries[lane->count++] = entry;
+    s->count++;
+    s->bytes += size + ENTRY_OVERHEAD;
+    if (s->common_room != NULL) {
+        *s->common_room -= (int64_t)(size + ENTRY_OVERHEAD);
     }
-    return &s->entries[s->count++];
+    /* The processor does not follow so many lanes by itself. */
+    for (size_t at = 0; at < size && at < WRITTEN_AHEAD; at += 64) {
+        __builtin_prefetch(lane->rows.at + at + 63, 1);
+    }
+    memcpy(entry + 1, key.data, key.size);
+    entry->key = (const char *)(entry + 1);
+    entry->key_size = (uint32_t)key.size;
+    entry->key_group = key_group;
+    return entry;
 }
 
-size_t shuffle_memory(const struct mill_shuffle *s)
+static inline char *room_after_key(struct shuffle_entry *entry)
 {
-    size_t entry = sizeof *s->entries + sizeof *s->sort_keys + sizeof *s->sorted;
-    return s->keys.bytes + s->arena.bytes + (size_t)s->count * entry;
+    return (char *)(entry + 1) + entry->key_size;
+}
+
+/* @param copies_value  else the row borrows it */
+static inline void append_entry(struct mill_shuffle *s, const struct shuffle_entry *given,
+                                bool copies_value)
+{
+    size_t size = copies_value ? shuffle_value_size(given) : 0;
+    struct shuffle_entry *entry =
+        append(s, (struct slice){given->key, given->key_size}, given->key_group, size);
+    *entry = *given;
+    entry->key = (const char *)(entry + 1);
+    if (copies_value && !kind_is_number(given->cell.kind)) {
+        entry->cell.ptr = room_after_key(entry) + given->parsed_size;
+    }
+    if (size > 0) {
+        memcpy(room_after_key(entry), given->cell.ptr - given->parsed_size, size);
+    }
 }
 
 static uint64_t origin_of(const struct shuffle_origin *o, uint32_t index)
@@ -125,26 +158,26 @@ static size_t value_bytes_max(uint32_t kind)
     return LIMIT_RECORD_BYTES_MAX + (kind == MILL_PACKED ? 32 : 0);
 }
 
-int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given)
+/* @return as shuffle_add */
+static inline int make_room_for(struct mill_shuffle *s, const struct mill_cell *cell)
 {
-    check(given->key_size > 0 && given->key_size <= ELEMENT_KEY_BYTES_MAX);
-    const struct mill_cell *cell = &given->cell;
     if (!kind_is_number(cell->kind) && cell->len > value_bytes_max(cell->kind)) {
         return MILL_ELIMIT;
     }
-    if (shuffle_memory(s) > s->bytes_max) {
-        int rc = shuffle_spill(s);
-        if (rc != 0) {
-            return rc;
-        }
+    bool is_full = s->common_room == NULL
+                       ? s->bytes > s->bytes_max
+                       : *s->common_room <= 0 && s->bytes > s->bytes_max / SHUFFLE_RESERVE_DIVISOR;
+    return is_full ? shuffle_spill(s) : 0;
+}
+
+int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given)
+{
+    check(given->key_size > 0 && given->key_size <= ELEMENT_KEY_BYTES_MAX);
+    int rc = make_room_for(s, &given->cell);
+    if (rc == 0) {
+        append_entry(s, given, true);
     }
-    struct shuffle_entry *entry = append(s);
-    *entry = *given;
-    entry->key = arena_copy(&s->keys, given->key, given->key_size);
-    if (!kind_is_number(cell->kind)) {
-        entry->cell.ptr = arena_copy(&s->arena, cell->ptr, cell->len);
-    }
-    return 0;
+    return rc;
 }
 
 static void set_partition_key(struct mill_shuffle *s, char key[SHUFFLE_PARTITION_KEY_BYTES])
@@ -154,27 +187,55 @@ static void set_partition_key(struct mill_shuffle *s, char key[SHUFFLE_PARTITION
     bytes_put_u64(key + 1, is_dealt ? s->next_partition++ % s->part_count : s->partition);
 }
 
-int shuffle_add(struct mill_shuffle *s, struct slice key, const struct mill_cell *cell,
-                uint32_t index)
+static inline uint16_t group_of_key(const struct mill_shuffle *s, struct slice key)
 {
-    struct shuffle_entry entry = {
-        .key = key.data, .key_size = (uint32_t)key.size, .input = s->input, .cell = *cell};
-    if (s->has_elements) { /* its place is in the key */
-        entry.key_group = first_group(pane_header_group(key.data));
-        return shuffle_add_entry(s, &entry);
+    if (s->has_elements) {
+        return first_group(pane_header_group(key.data));
     }
-    check(key.size > 0 && key.size <= LIMIT_KEY_BYTES_MAX);
+    return s->spread == SPREAD_INPUTS ? first_group_of_shard(s->input)
+                                      : key_group_of(hash_key(key.data, key.size));
+}
+
+/* Append a record of the running chunk. The caller writes its parsed fields. */
+__attribute__((always_inline)) static inline struct shuffle_entry *
+append_record(struct mill_shuffle *s, struct slice key, struct mill_cell cell, uint8_t parsed_size,
+              uint32_t index)
+{
+    check(key.size > 0 &&
+          key.size <= (s->has_elements ? ELEMENT_KEY_BYTES_MAX : LIMIT_KEY_BYTES_MAX));
     char partition_key[SHUFFLE_PARTITION_KEY_BYTES];
     if (s->spread == SPREAD_PARTITIONS || s->spread == SPREAD_EVENLY) {
         set_partition_key(s, partition_key);
-        entry.key = partition_key;
-        entry.key_size = sizeof partition_key;
+        key = (struct slice){partition_key, sizeof partition_key};
     }
-    entry.key_group = s->spread == SPREAD_INPUTS
-                          ? first_group_of_shard(s->input)
-                          : key_group_of(hash_key(entry.key, entry.key_size));
-    shuffle_locate(s, index, &entry);
-    return shuffle_add_entry(s, &entry);
+    bool has_bytes = !kind_is_number(cell.kind);
+    struct shuffle_entry *entry =
+        append(s, key, group_of_key(s, key), has_bytes ? (size_t)parsed_size + cell.len : 0);
+    entry->input = s->input;
+    entry->order = entry->origin = 0;
+    entry->position = (struct input_position){0};
+    entry->cell = cell;
+    entry->parsed_size = parsed_size;
+    entry->has_time = false;
+    entry->time_ms = 0;
+    if (has_bytes) {
+        entry->cell.ptr = room_after_key(entry) + parsed_size;
+        memory_put(room_after_key(entry) + parsed_size, cell.ptr, cell.len);
+    }
+    if (!s->has_elements) { /* an element's place is in its key */
+        shuffle_locate(s, index, entry);
+    }
+    return entry;
+}
+
+int shuffle_add(struct mill_shuffle *s, struct slice key, const struct mill_cell *cell,
+                uint32_t index)
+{
+    int rc = make_room_for(s, cell);
+    if (rc == 0) {
+        (void)append_record(s, key, *cell, 0, index);
+    }
+    return rc;
 }
 
 /*
@@ -267,6 +328,35 @@ int mill_shuffle_packed(struct mill_shuffle *s, const struct buffer *key,
                          : add_bytes(s, key, MILL_PACKED, buffer_slice(value), origin);
 }
 
+int mill_shuffle_timed(struct mill_shuffle *s, const struct buffer *key, const struct buffer *value,
+                       double time_ms, uint32_t origin)
+{
+    if (value->failed || value->size > value_bytes_max(MILL_PACKED)) {
+        return MILL_ELIMIT;
+    }
+    struct mill_cell cell = cell_of_msgpack(buffer_slice(value));
+    int rc = make_room_for(s, &cell);
+    if (rc == 0) {
+        shuffle_entry_set_time(append_record(s, buffer_slice(key), cell, 0, origin), time_ms);
+    }
+    return rc;
+}
+
+int mill_shuffle_parsed(struct mill_shuffle *s, const struct buffer *key,
+                        const struct mill_parsed *record, double time_ms, uint32_t origin)
+{
+    struct mill_cell cell = cell_bytes(MILL_RECORD, (struct slice){record->text, record->size});
+    int rc = make_room_for(s, &cell);
+    if (rc != 0) {
+        return rc;
+    }
+    struct shuffle_entry *entry =
+        append_record(s, buffer_slice(key), cell, parsed_fields_size(record->count), origin);
+    parsed_fields_write(record, room_after_key(entry));
+    shuffle_entry_set_time(entry, time_ms);
+    return 0;
+}
+
 static void set_pane(struct shuffle_entry *entry, const struct table *t, uint32_t slot)
 {
     uint16_t group = pane_header_group(entry->key);
@@ -292,20 +382,20 @@ void shuffle_add_table(struct mill_shuffle *s, const struct table *t)
             continue; /* its first value could not be kept */
         }
         const struct keyset_key *key = &t->keys.keys[slot];
-        struct shuffle_entry *entry = append(s);
-        *entry = (struct shuffle_entry){
+        struct shuffle_entry entry = {
             .key = key->bytes,
             .key_size = key->size,
             .key_group = key_group_of(t->keys.hashes[slot]),
             .order = s->order,
             .cell = table_cell(t, slot),
         };
-        if (kind_is_number(entry->cell.kind)) {
-            entry->cell.len = t->shared.slots[slot].count;
+        if (kind_is_number(entry.cell.kind)) {
+            entry.cell.len = t->shared.slots[slot].count;
         }
         if (t->panes != TABLE_KEYS) {
-            set_pane(entry, t, slot);
+            set_pane(&entry, t, slot);
         }
+        append_entry(s, &entry, shuffle_value_size(&entry) <= COPIED_MAX);
     }
 }
 
@@ -315,46 +405,23 @@ void shuffle_add_packed(struct mill_shuffle *s, struct packed_run run)
     s->packed[s->packed_count++] = run;
 }
 
-void shuffle_seal(struct mill_shuffle *s)
-{
-    if (s->count > 0) {
-        shuffle_sort(s);
-    } else {
-        memset(s->shard_start, 0, sizeof s->shard_start);
-    }
-}
-
-/*
- * Frees unused capacity. Otherwise one large epoch, after the job was held up, would keep its
- * memory for ever.
- */
-static void give_back(struct mill_shuffle *s)
-{
-    uint32_t wanted = CAPACITY_MIN;
-    while (wanted < s->peak) {
-        wanted *= 2;
-    }
-    if (wanted <= s->capacity / 2) {
-        s->capacity = wanted;
-        s->entries = memory_grow(s->entries, (size_t)wanted * sizeof *s->entries);
-    }
-    if (wanted <= s->sort_capacity / 2) {
-        memory_free(s->sort_keys);
-        memory_free(s->sorted);
-        s->sort_keys = NULL;
-        s->sorted = NULL;
-        s->sort_capacity = 0;
-    }
-    s->peak = 0;
-    s->clear_count = 0;
-}
-
+/* A lane's list goes if it was mostly empty, or one large epoch would keep its memory for ever. */
 static void forget_entries(struct mill_shuffle *s)
 {
-    s->peak = s->count > s->peak ? s->count : s->peak;
+    for (struct shuffle_lane *lane = s->lanes; lane < s->lanes + SHARD_COUNT; lane++) {
+        if (lane->capacity > KEPT_ENTRIES && lane->count < lane->capacity / 4) {
+            memory_free((void *)lane->entries);
+            lane->entries = NULL;
+            lane->capacity = 0;
+        }
+        lane->count = 0;
+        arena_reset(&lane->rows);
+    }
+    if (s->common_room != NULL) {
+        *s->common_room += (int64_t)s->bytes;
+    }
     s->count = 0;
-    arena_reset(&s->keys);
-    arena_reset(&s->arena);
+    s->bytes = 0;
 }
 
 int shuffle_spill(struct mill_shuffle *s)
@@ -365,10 +432,8 @@ int shuffle_spill(struct mill_shuffle *s)
     if (s->spill.fd < 0 && spill_open(&s->spill, s->spill_folder, &s->error) != 0) {
         return s->error.code;
     }
-    shuffle_sort(s);
     s->runs = memory_grow(s->runs, ((size_t)s->run_count + 1) * sizeof *s->runs);
-    if (run_file_write(&s->spill, s->entries, s->sorted, s->shard_start, &s->runs[s->run_count],
-                       &s->error) != 0) {
+    if (run_file_write(&s->spill, s->lanes, &s->runs[s->run_count], &s->error) != 0) {
         return s->error.code;
     }
     s->run_count++;
@@ -384,8 +449,5 @@ void shuffle_clear(struct mill_shuffle *s)
     error_clear(&s->error);
     if (s->spill.fd >= 0) {
         spill_reset(&s->spill);
-    }
-    if (++s->clear_count == JUDGED_AFTER) {
-        give_back(s);
     }
 }

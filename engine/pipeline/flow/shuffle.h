@@ -1,12 +1,10 @@
 /*
- * Shuffled records: one worker's portion of one stage's input, by key group, in order.
+ * Shuffled records: one worker's portion of one stage's input.
  *
- * While the epoch fills, records are appended. At its end they are sorted, together with the values
- * of the worker's table. Records that exceed the budget before that are sorted and written to a
- * spill file as a *run*. merge.h reads all workers' runs of a shard as one sorted sequence.
- *
- *     entries in memory ──sort──► sorted[]         by key group, key, input, order, position,
- * origin └spill─► run 0, run 1...  the same, in a file, with each shard's offset
+ * While the epoch fills, each record is appended to the lane of its shard (shuffle_lane.h). The
+ * values of the worker's table follow at the end. Lanes that exceed the budget are sorted and
+ * written to a spill file as a *run*. merge.h reads all workers' lanes and runs of a shard as one
+ * sequence, sorted by key group, key, input, order, position and origin.
  *
  * `input` is the stage's input by which the record came. `order` is the position of the block (or
  * shard) that it came from, and `origin` its place there. A record that a stage has passed on keeps
@@ -17,7 +15,7 @@
  * `order` is the time of the first record, and `origin` that of the last; running() with a ttl uses
  * `origin` in the same way.
  *
- * Owner: one worker until shuffle_seal. After that, all workers may read it.
+ * Owner: one worker while it appends. After that, all workers may read it.
  */
 #pragma once
 
@@ -44,6 +42,9 @@
 /** The place of a value of list(), which also sorts them: its time, and mill_place. */
 #define ELEMENT_PLACE_BYTES 32
 
+/** A shuffle with a common budget has its bytes_max divided by this as a reserve. */
+#define SHUFFLE_RESERVE_DIVISOR 4
+
 /** How the number of a record in its chunk becomes an origin. */
 struct shuffle_origin {
     const struct mill_slice *lines; /**< of a chunk of lines, else NULL */
@@ -62,21 +63,10 @@ struct shuffle_feeder {
     uint64_t previous; /**< that origin + 1; 0 when a block or shard begins */
 };
 
-/** Sorting moves these instead of entries. 64 bits of the key decide nearly every comparison. */
-struct shuffle_key {
-    uint64_t prefix;
-    uint32_t input;
-    uint32_t index; /**< of the entry */
-};
-
 struct mill_shuffle {
-    struct shuffle_entry *entries;
-    uint32_t count;
-    uint32_t capacity;
-    uint32_t peak;                /**< the most entries in memory lately */
-    uint32_t clear_count;         /**< epochs since that peak */
-    struct arena keys;            /**< of the entries; separate, as sorting reads only keys */
-    struct arena arena;           /**< their values */
+    struct shuffle_lane lanes[SHARD_COUNT];
+    uint32_t count;               /**< of the entries in all lanes */
+    size_t bytes;                 /**< of their rows, and for sorting them */
     uint64_t order;               /**< of the block that runs; the host sets it */
     uint64_t epoch;               /**< in the places of records; the host sets it */
     uint16_t input;               /**< that the running segment feeds; segment.c sets it */
@@ -91,10 +81,9 @@ struct mill_shuffle {
     uint64_t next_partition; /**< for SPREAD_EVENLY: the next partition, modulo part_count */
     uint64_t partition;      /**< of the running block; the host sets it */
     size_t bytes_max;        /**< in memory; then a run is written */
-    uint32_t *sorted;        /**< indexes of entries in order; valid after seal */
-    uint32_t shard_start[SHARD_COUNT + 1]; /**< in sorted[] */
-    struct shuffle_key *sort_keys;
-    uint32_t sort_capacity;
+    /** What a worker's shuffles have left of their common budget; borrowed, or NULL. With it, a run
+     * is written when no room is left, unless the shuffle has only its reserve. */
+    int64_t *common_room;
     const char *spill_folder; /**< borrowed */
     struct spill spill;
     struct shuffle_run *runs;
@@ -138,8 +127,8 @@ static inline int shuffle_put(struct mill_shuffle *s, const struct shuffle_entry
     return rc;
 }
 
-/** Append the touched keys of a sealed table, without copying: the table stays as it is until
- * shuffle_clear or shuffle_spill. */
+/** Append the touched keys of a sealed table. Long values are not copied, so the table stays as it
+ * is until shuffle_clear or shuffle_spill. */
 void shuffle_add_table(struct mill_shuffle *s, const struct table *t);
 
 /** Append a run that is sorted already. Its bytes are borrowed until shuffle_clear. */
@@ -148,18 +137,5 @@ void shuffle_add_packed(struct mill_shuffle *s, struct packed_run run);
 /** Writes the entries in memory as a run, and drops them. @return 0, or a failed write's code */
 int shuffle_spill(struct mill_shuffle *s);
 
-/** Sorts the entries in memory. Nothing may be added after this. */
-void shuffle_seal(struct mill_shuffle *s);
-
 /** Drops all entries and runs, to begin an epoch. */
 void shuffle_clear(struct mill_shuffle *s);
-
-/** Returns the bytes used for the records and for sorting them. */
-size_t shuffle_memory(const struct mill_shuffle *s);
-
-/** Sets `sorted` and `shard_start`, for shuffle_seal and shuffle_spill. Needs an entry. */
-void shuffle_sort(struct mill_shuffle *s);
-/** Compares two entries by key group, key, input, order, position and origin. */
-int shuffle_compare(const struct shuffle_entry *a, const struct shuffle_entry *b);
-/** The same without positions, for records that keep the order of a cluster's topic. */
-int shuffle_compare_received(const struct shuffle_entry *a, const struct shuffle_entry *b);

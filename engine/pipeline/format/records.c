@@ -303,6 +303,11 @@ const struct mill_cell *mill_records_field(struct mill_records *r, const char *n
     return column;
 }
 
+bool mill_records_are_plain(const struct mill_records *r)
+{
+    return r->decoder->ops->to_json == NULL && r->decoder->decimals.count == 0 && !r->has_marks;
+}
+
 static void find_text(struct mill_records *r, uint32_t row, struct mill_slice *text)
 {
     check(row < r->count);

@@ -60,6 +60,8 @@ static void create_stages(struct host *h)
     h->stages = memory_zero(n + 1, sizeof *h->stages);
     size_t share = (size_t)g->options.shuffle_memory / (n > 0 ? n : 1);
     share = share > MIB ? share : MIB;
+    size_t reserve = share / SHUFFLE_RESERVE_DIVISOR;
+    h->shuffle_room = (int64_t)(n * (share - reserve) + reserve); /* all but the others' reserves */
     for (uint32_t i = 0; i < n; i++) {
         struct host_stage *stage = &h->stages[i];
         table_init(&stage->table, share);
@@ -70,6 +72,7 @@ static void create_stages(struct host *h)
         stage->table.best_count = ranks_count_of(&g->stages[i].settings);
         shuffle_init(&stage->shuffle, h->options.spill_folder, share);
         shuffle_set_spread(&stage->shuffle, g->stages[i].spread, &g->stages[i].settings);
+        stage->shuffle.common_room = &h->shuffle_room;
         stage->shuffle.is_in_cluster = g->cluster.count > 0;
         stage->shuffle.has_event_time = has_event_time(&g->stages[i]);
         shuffle_init(&stage->second_pass.shuffle, h->options.spill_folder, share);

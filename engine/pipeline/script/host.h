@@ -244,6 +244,7 @@ struct host {
     struct mill_tee *tees;
     struct host_segment *segments;
     struct host_stage *stages;
+    int64_t shuffle_room;     /**< mill_shuffle.common_room of the stages */
     struct mill_rows *rows;   /**< by output */
     struct mill_batch batch;  /**< for functions that get all records at once */
     struct side_reader sides; /**< rows of mill.table, as of the epoch's beginning */

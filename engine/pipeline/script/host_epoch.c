@@ -278,11 +278,6 @@ int host_relieve_tables(struct host *h, bool all, struct error *e)
     return rc;
 }
 
-void host_seal_second_pass(struct host *h, uint32_t stage)
-{
-    shuffle_seal(&h->stages[stage].second_pass.shuffle);
-}
-
 int host_seal_stage(struct host *h, uint32_t stage, struct error *e)
 {
     WORKING_FOR(WORK_SHUFFLE,
@@ -295,7 +290,6 @@ int host_seal_stage(struct host *h, uint32_t stage, struct error *e)
         }
         shuffle_add_table(&own->shuffle, &own->table);
     }
-    shuffle_seal(&own->shuffle);
     own->is_sealed = true;
     return 0;
 }

@@ -21,5 +21,3 @@ int host_relieve_tables(struct host *h, bool all, struct error *e);
 
 /** Make the worker's data of a stage ready for merging. @return as host_relieve_tables */
 int host_seal_stage(struct host *h, uint32_t stage, struct error *e);
-/** Like host_seal_stage, for what the worker's shards have handed on to the stage's second pass. */
-void host_seal_second_pass(struct host *h, uint32_t stage);

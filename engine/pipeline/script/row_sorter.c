@@ -18,7 +18,7 @@ struct mill_sorter {
     struct buffer key; /* of the last row that was read; while rows are added: as it is sorted */
     uint64_t added;
     bool is_descending;
-    bool is_sealed;
+    bool is_merged;
     struct error error;
 };
 
@@ -34,7 +34,7 @@ struct mill_sorter *mill_sorter_create(const char *folder, bool is_descending)
 
 void mill_sorter_free(struct mill_sorter *s)
 {
-    if (s->is_sealed) {
+    if (s->is_merged) {
         merge_close(&s->merge);
     }
     shuffle_deinit(&s->shuffle);
@@ -91,17 +91,16 @@ static int begin(struct mill_sorter *s)
 {
     static const uint32_t shard = 0;
     struct mill_shuffle *all[] = {&s->shuffle};
-    shuffle_seal(&s->shuffle);
     buffer_clear(&s->key);
     int rc = merge_open(&s->merge, all, 1, shard, &s->error);
-    s->is_sealed = rc == 0;
+    s->is_merged = rc == 0;
     return rc;
 }
 
 int mill_sorter_next(struct mill_sorter *s, struct mill_sorted *row)
 {
     const struct shuffle_entry *entry = NULL;
-    int rc = s->is_sealed ? 0 : begin(s);
+    int rc = s->is_merged ? 0 : begin(s);
     if (rc != 0) {
         return rc;
     }

@@ -35,18 +35,10 @@ struct sorting {
     uint32_t of_key_capacity;
 };
 
-/* --- a record with its time, in a shuffle: the array [time, input, value] --- */
+/* --- a record with its time, from a cluster's topic: the array [time, input, value] --- */
 
-void mill_timed_begin(struct buffer *value, double time_ms, uint32_t input)
-{
-    buffer_clear(value);
-    mill_pack_array(value, 3);
-    mill_pack_number(value, time_ms);
-    mill_pack_number(value, input);
-}
-
-struct mill_cell held_take_time(const struct shuffle_entry *entry, uint64_t otherwise_ms,
-                                uint64_t *time_ms)
+struct mill_cell held_unpack_time(const struct shuffle_entry *entry, uint64_t otherwise_ms,
+                                  uint64_t *time_ms)
 {
     struct slice all = {entry->cell.ptr, entry->cell.kind == MILL_PACKED ? entry->cell.len : 0};
     const uint8_t *head = (const uint8_t *)all.data;
@@ -110,6 +102,7 @@ static int add_record(struct sorting *s, struct shuffle_entry entry, struct erro
         added = added == 0 ? bytes_add_u64(&s->bytes, entry.origin | HELD_HAS_POSITION) : added;
         added = added == 0 ? buffer_append(&s->bytes, entry.key, entry.key_size) : added;
         check(added == 0);
+        entry.parsed_size = 0;
         entry.key = s->bytes.data;
         entry.key_size = (uint32_t)s->bytes.size;
         entry.key_group = first_group_of_shard(s->c->task->shard);
@@ -118,19 +111,19 @@ static int add_record(struct sorting *s, struct shuffle_entry entry, struct erro
     return rc == MILL_ELIMIT ? held_damaged(e) : rc;
 }
 
-/* Return a new record with its time and its number. */
-static struct shuffle_entry take_new(struct sorting *s, const struct shuffle_entry *entry)
+/* @param record  out: a new record with its time and its number */
+static inline void take_new(struct sorting *s, const struct shuffle_entry *entry,
+                            struct shuffle_entry *record)
 {
-    struct shuffle_entry record = *entry;
-    record.order = s->release->untimed_ms;
-    record.origin = s->note.next++;
-    if (record.position.partition == 0) { /* an earlier version sent it through a cluster's topic */
-        record.position = position_unknown(record.origin);
+    *record = *entry;
+    record->order = s->release->untimed_ms;
+    record->origin = s->note.next++;
+    if (entry->position.partition == 0) { /* an earlier version sent it through a cluster's topic */
+        record->position = position_unknown(record->origin);
     }
     if (s->release->has_times) {
-        record.cell = held_take_time(entry, s->release->untimed_ms, &record.order);
+        record->cell = held_take_time(entry, s->release->untimed_ms, &record->order);
     }
-    return record;
 }
 
 static int add_new(void *context, struct merge *m, struct error *e)
@@ -138,7 +131,9 @@ static int add_new(void *context, struct merge *m, struct error *e)
     const struct shuffle_entry *entry = NULL;
     int rc = 0;
     while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
-        rc = add_record(context, take_new(context, entry), e);
+        struct shuffle_entry record;
+        take_new(context, entry, &record);
+        rc = add_record(context, record, e);
     }
     return rc;
 }
@@ -290,17 +285,18 @@ static int give_new(void *context, struct merge *m, struct error *e)
     const struct shuffle_entry *entry = NULL;
     int rc = 0;
     while (rc == 0 && (rc = merge_next(m, &entry, e)) == 1) {
-        struct shuffle_entry record = take_new(s, entry);
-        if (record.order >= s->release->until_ms) {
-            rc = add_record(s, record, e);
-            continue;
-        }
         bool is_other =
             s->of_key_count > 0 && !slice_equal((struct slice){s->of_key->key, s->of_key->key_size},
-                                                (struct slice){record.key, record.key_size});
+                                                (struct slice){entry->key, entry->key_size});
         rc = is_other ? give_key(s, e) : 0;
-        s->of_key = memory_room(s->of_key, s->of_key_count, &s->of_key_capacity, sizeof record);
-        s->of_key[s->of_key_count++] = record;
+        s->of_key = memory_room(s->of_key, s->of_key_count, &s->of_key_capacity, sizeof *entry);
+        struct shuffle_entry *record = &s->of_key[s->of_key_count];
+        take_new(s, entry, record);
+        if (record->order < s->release->until_ms) {
+            s->of_key_count++;
+        } else if (rc == 0) {
+            rc = add_record(s, *record, e);
+        }
     }
     return rc == 0 ? give_key(s, e) : rc;
 }
@@ -308,7 +304,6 @@ static int give_new(void *context, struct merge *m, struct error *e)
 static int give_due(struct sorting *s, struct error *e)
 {
     const struct stage_task *t = s->c->task;
-    shuffle_seal(s->release->own);
     int rc = merge_open(&s->own, &s->release->own, 1, t->shard, e);
     rc = rc == 0 ? shard_step(&s->own, &s->next_own, e) : rc;
     rc =

@@ -31,13 +31,24 @@
 #include "pipeline/stage/held_store.h"
 #include "pipeline/stage/stage_chunk.h"
 
+/** For held_take_time: splits a record that has come through a cluster's topic. */
+struct mill_cell held_unpack_time(const struct shuffle_entry *entry, uint64_t otherwise_ms,
+                                  uint64_t *time_ms);
+
 /**
- * Splits a record from the event time that it came with (mill_timed_begin).
+ * Returns a record's value, and the event time that it came with (mill_shuffle_timed).
  * @param otherwise_ms the time for a record without a time, which an earlier script or version sent
  *                     through a cluster's topic
  */
-struct mill_cell held_take_time(const struct shuffle_entry *entry, uint64_t otherwise_ms,
-                                uint64_t *time_ms);
+static inline struct mill_cell held_take_time(const struct shuffle_entry *entry,
+                                              uint64_t otherwise_ms, uint64_t *time_ms)
+{
+    if (!entry->has_time) {
+        return held_unpack_time(entry, otherwise_ms, time_ms);
+    }
+    *time_ms = entry->time_ms;
+    return entry->cell;
+}
 
 struct held_release {
     uint64_t until_ms;        /**< records before this time are due */
@@ -45,7 +56,7 @@ struct held_release {
     bool has_times;           /**< new records come with their time */
     bool is_last;             /**< all are due, and the shard's note is removed */
     bool ignores_new;         /**< if the shard has had records before */
-    struct mill_shuffle *own; /**< has the stage's marks, and is not sealed; it is used up */
+    struct mill_shuffle *own; /**< has the stage's marks; it is used up */
     /** Gets the marks and the due records. @param entry  borrowed; its `order` is its time */
     int (*take)(void *context, const struct shuffle_entry *entry, struct error *e);
     void *context;

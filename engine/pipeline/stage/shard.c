@@ -21,7 +21,6 @@ int shard_read(const struct stage_task *t, struct mill_shuffle *own, shard_read_
         all[i] = t->shuffles[i];
     }
     if (own != NULL) {
-        shuffle_seal(own);
         all[count++] = own;
     }
     return read_merged(t, all, count, fn, context, e);
@@ -30,7 +29,6 @@ int shard_read(const struct stage_task *t, struct mill_shuffle *own, shard_read_
 int shard_read_own(const struct stage_task *t, struct mill_shuffle *own, shard_read_fn fn,
                    void *context, struct error *e)
 {
-    shuffle_seal(own);
     return read_merged(t, &own, 1, fn, context, e);
 }
 

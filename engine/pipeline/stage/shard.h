@@ -11,8 +11,8 @@
 
 /** Reads merged records to their end. */
 typedef int (*shard_read_fn)(void *context, struct merge *m, struct error *e);
-/** Merge the records of all workers, and those of a shuffle of the stage's own (or NULL), which is
- * sealed. @return what `fn` returned, or MILL_EIO */
+/** Merge the records of all workers, and those of a shuffle of the stage's own (or NULL).
+ * @return what `fn` returned, or MILL_EIO */
 int shard_read(const struct stage_task *t, struct mill_shuffle *own, shard_read_fn fn,
                void *context, struct error *e);
 /** Like shard_read, but reads only the stage's own shuffle. */

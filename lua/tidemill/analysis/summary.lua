@@ -74,15 +74,19 @@ function Summary:effects()
    return self.found
 end
 
---- Whether it, or a helper, is seen to read a field or a method of an argument.
+--- The fields and methods of an argument that it, or a helper, is seen to read.
+---@param n integer from 1
+---@return table set of their names
+function Summary:members_read(n)
+   local first = self:effects().frames[1]
+   local objects = first and first.arguments[n]
+   return objects and objects[1].members or {}
+end
+
 ---@param n integer from 1
 ---@param name string
 ---@return boolean
-function Summary:reads_member(n, name)
-   local first = self:effects().frames[1]
-   local objects = first and first.arguments[n]
-   return objects ~= nil and objects[1].members[name] ~= nil
-end
+function Summary:reads_member(n, name) return self:members_read(n)[name] ~= nil end
 
 --- Whether it commits each change of a table that an argument lends it. The answer holds only for a
 --- tame function.

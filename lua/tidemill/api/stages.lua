@@ -13,6 +13,8 @@
 ---     takes_bytes  function(node): whether `gather` does nothing with the key and the value but to
 ---                give them to values.key and values.pack (compile/bytes.lua); "keys": that holds
 ---                only of the key
+---     parsed     if its loops get records with their parsed fields (compile/parsed.lua): "reads",
+---                or "passes" if the records go on to later operators
 ---     make_call  function(linker, node): makes the function that C calls with a whole batch
 ---                (script/whole_batch.h)
 ---     is_native  function(node, input): whether C does that without a loop, for all records of a

@@ -121,7 +121,7 @@ end
 function input.groups(w, segment)
    local node, head = segment.input.node, segment.input.head
    w:upvalue("inp", { kind = "input" })
-   w:upvalue("value_of", { kind = "reader" })
+   w:upvalue("value_of", { kind = "reader", node = node })
    w.before_loop = "local groups, cells = inp.groups, inp.cells"
    if head.next_group then head.next_group(w, node) end
    if not head.reads_group then w:add("local g = groups[i]") end

@@ -21,7 +21,7 @@ function M.refuse_slot(host, stage)
    return function(path) host.refuse_view(path, stage) end
 end
 
---- @param of_chunk function(text, size): makes the view of a record
+--- @param of_chunk function(text, size, cell): makes the view of a record
 local function make_value_of(of_chunk)
    local str = ffi.string
    local unpack_cell, from_c = marshal.unpack_cell, views.from_c
@@ -30,15 +30,16 @@ local function make_value_of(of_chunk)
       if c.kind == STRING then return (str(c.ptr, c.len)) end
       if c.kind == NUMBER then return c.num end
       if c.kind == 0 then return nil end
-      if c.kind == RECORD then return (of_chunk(c.ptr, c.len)) end
+      if c.kind == RECORD then return (of_chunk(c.ptr, c.len, c)) end
       if c.kind == INT64 or c.kind == UINT64 then return (integers.of_cell(c)) end
       return (unpack_cell(c, from_c))
    end
 end
 
 --- Make a function like `value_of`, for a loop that takes one record after the other.
+---@param parsed tidemill.ParsedFields? that may come with the records
 ---@return fun(c: ffi.cdata*): any
-local function make_reader() return make_value_of(views.reader()) end
+local function make_reader(parsed) return make_value_of(views.reader(parsed)) end
 
 --- Add the functions that read a group's values and state, and write its new state.
 local function add_groups(rt, host, linker)

@@ -12,6 +12,7 @@ local inner_loops = require "tidemill.compile.inner_loops"
 local ledgers = require "tidemill.compile.ledgers"
 local letters = require "tidemill.compile.letters"
 local objects = require "tidemill.compile.objects"
+local parsed = require "tidemill.compile.parsed"
 local readers = require "tidemill.compile.readers"
 local row_writers = require "tidemill.compile.row_writers"
 local rules = require "tidemill.compile.rules"
@@ -28,6 +29,8 @@ local is_view, text_of = views.is_view, views.text_of
 local null = values.null
 
 local M = {}
+
+local NO_TIME = 0 / 0
 
 --- Values that loops name, and that all workers share. Each worker adds the functions that need its
 --- structs.
@@ -76,6 +79,13 @@ function Linker:shuffle_of(node)
    return ffi.cast("struct mill_shuffle *", self.host.shuffles[self.plan.stage_of[node]])
 end
 
+--- The fields that travel parsed to a stage.
+---@param node table
+---@return tidemill.ParsedFields
+function Linker:parsed_fields(node)
+   return parsed.fields_of(node, self.summary_of)
+end
+
 --- Makes a function that puts a value with an encoded key into a stage's shuffle.
 function Linker:value_shuffler(node)
    local s, value, pack = self:shuffle_of(node), self.value, values.pack
@@ -101,11 +111,12 @@ local function make_shuffle(self, stage)
    local key_buffer, write_key = self.key, values.key
    local node = self.plan.stages[stage].node
    local s, put = self:shuffle_of(node), self:value_shuffler(node)
+   local parsed_of = views.parser(self:parsed_fields(node))
    return function(k, v, origin)
       if is_view(v) then
-         local text, size = text_of(v) -- after a call of C, LuaJIT would have to allocate the view
+         local record = parsed_of(v) -- after a call of C, LuaJIT would have to allocate the view
          write_key(key_buffer, k)
-         if C.mill_shuffle_record(s, key_buffer, text, size, origin) ~= 0 then
+         if C.mill_shuffle_parsed(s, key_buffer, record, NO_TIME, origin) ~= 0 then
             error("the record is larger than 16 MiB", 0)
          end
          return
@@ -148,7 +159,9 @@ link["function"] = function(_, what) return what.node.fn end
 
 function link.runtime(self, _, name) return self.runtime[name] end
 
-function link.reader(self) return self.runtime.make_reader() end
+function link.reader(self, what)
+   return self.runtime.make_reader(what.node and self:parsed_fields(what.node))
+end
 
 function link.constant(_, what) return what.value end
 

@@ -50,6 +50,7 @@ local document_type = ffi.typeof [[
    }
 ]]
 local cursor_type = ffi.typeof("struct mill_cursor")
+local parsed_type = ffi.typeof("struct mill_parsed")
 M.view = view_type
 
 -- `hot.lives` points to the current generations: the worker's, or `own_lives` in a Lua state that
@@ -337,8 +338,7 @@ local document = {}
 -- calls no function of C, after which LuaJIT would have to allocate the document.
 local newest_cells, newest_reader = {}, nil
 
-local function want(name)
-   local reader = newest_reader
+local function want(reader, name)
    if type(name) ~= "string" or reader.is_full then return nil end
    local c = C.mill_fields_want(reader.fields, name, #name)
    if c == nil then reader.is_full = true else reader.cells[name] = c end
@@ -348,7 +348,7 @@ end
 --- The cell of a document's field; nil if the field must be searched.
 local function cell_of(v, name)
    if v.tidemill_stamp_ ~= hot.newest_stamp then return nil end
-   local c = newest_cells[name] or want(name)
+   local c = newest_cells[name] or want(newest_reader, name)
    return c and c.kind ~= NOT_READ and c or nil
 end
 
@@ -511,16 +511,60 @@ end
 
 --- Make a function like M.of_chunk, for records that come one after the other to the same
 --- functions. It reads in one pass all fields that were read of the earlier records.
----@return fun(text: ffi.cdata*, size: integer): ffi.cdata*
-function M.reader()
+---@param parsed tidemill.ParsedFields? that may come with a record; its cell then says so
+---@return fun(text: ffi.cdata*, size: integer, cell: ffi.cdata*?): ffi.cdata*
+function M.reader(parsed)
    local fields, cells = ffi.gc(C.mill_fields_create(), C.mill_fields_destroy), {}
    local reader = { fields = fields, cells = cells, is_full = false }
-   return function(text, size)
+   local expects = parsed and parsed[1] ~= nil
+   if parsed then
+      for _, name in ipairs(parsed) do want(reader, name) end
+      C.mill_fields_expect(fields, parsed.hash)
+   end
+   return function(text, size, cell)
       local stamp = -new_stamp()
       hot.newest_stamp = stamp -- first, since this call may be stopped halfway
       newest_cells, newest_reader = cells, reader
-      C.mill_fields_read(fields, text, size)
+      if expects then
+         C.mill_fields_take(fields, cell)
+      else
+         C.mill_fields_read(fields, text, size)
+      end
       return (document_type(text, size, hot.lives[OF_CHUNK], stamp, 0, 0, OF_CHUNK, 0))
+   end
+end
+
+local function plain_column(_, name)
+   if not C.mill_records_are_plain(current.records) then return nil end
+   return C.mill_records_field(current.records, name, #name)
+end
+
+local function reader_column(reader, name) return reader.cells[name] or want(reader, name) end
+
+--- Make a function that finds a view's text, and the cells that it has for some fields.
+---@param parsed tidemill.ParsedFields
+---@return fun(v: ffi.cdata*): ffi.cdata* struct mill_parsed, valid until the next call
+function M.parser(parsed)
+   local bare, by_owner = parsed_type(), {} -- an owner of cells: a source's columns, or a reader
+   local function describe(owner, find_column)
+      local record = parsed_type(nil, 0, 0, #parsed, parsed.hash)
+      for i, name in ipairs(parsed) do
+         record.columns[i - 1] = find_column(owner, name)
+         if record.columns[i - 1] == nil then record.count = 0 end
+      end
+      by_owner[owner] = record
+      return record
+   end
+   return function(v)
+      local record = bare
+      if istype(view_type, v) then
+         record = by_owner[columns] or describe(columns, plain_column)
+         record.row = v.tidemill_row_
+      elseif v.tidemill_stamp_ == hot.newest_stamp then
+         record = by_owner[newest_reader] or describe(newest_reader, reader_column)
+      end
+      record.text, record.size = text_of(v)
+      return record
    end
 end
 

@@ -126,11 +126,14 @@ SHAPES = {
 
 
 @pytest.mark.parametrize("shape", list(SHAPES))
-def test_calls_are_those_of_the_sorted_records(place, shape):
+@pytest.mark.parametrize("has_timers", [True, False])
+def test_calls_are_those_of_the_sorted_records(place, shape, has_timers):
     count, keys, step, batch = SHAPES[shape]
     r = random.Random(shape)
     events = make_events(r, count, keys, step)
-    place.write("job.lua", COMMANDED)
+    if not has_timers:  # then the calls of most keys are listed ahead
+        events = [{name: value for name, value in e.items() if name != "wake"} for e in events]
+    place.write("job.lua", COMMANDED if has_timers else re.sub(r".*wake_at.*", "", COMMANDED))
     cuts = [0, *sorted(r.sample(range(count), 2)), count]
     for run in range(3):
         write_events(place, run, events[cuts[run]:cuts[run + 1]])

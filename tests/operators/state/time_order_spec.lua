@@ -7,7 +7,7 @@ local SORTED = "values:event_time('t'):key_by(print):in_time_order():print()"
 it("late records are refused, and the others come with their time", function()
    local text = half.loop(SORTED, 1)
    assert.truthy(text:find("needed_ms then", 1, true), text)
-   assert.truthy(text:find("timed%d+%(k%d+, v%d+, time%d+, 0, i%)"), text)
+   assert.truthy(text:find("timed%d+%(k%d+, v%d+, time%d+, i%)"), text)
 end)
 
 it("the loop ends when C has no more groups", function()

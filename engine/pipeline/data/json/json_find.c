@@ -14,6 +14,7 @@
 #include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_number.h"
 #include "pipeline/data/json/json_read.h"
+#include "pipeline/data/json/parsed_fields.h"
 #include "pipeline/data/scan.h"
 
 /* --- searching --- */
@@ -315,6 +316,8 @@ struct gap {
 
 struct mill_fields {
     uint32_t count;
+    uint32_t expected_count; /* the first so many may come parsed */
+    uint32_t expected_hash;
     struct mill_cell cells[WANTED_MAX];
     struct slice names[WANTED_MAX];
     struct arena kept; /* the names */
@@ -393,9 +396,14 @@ static inline void set_kinds(struct mill_fields *f, uint32_t fields, enum mill_k
     }
 }
 
-void mill_fields_read(struct mill_fields *f, const char *text, size_t size)
+static inline uint32_t first_bits(uint32_t count)
 {
-    uint32_t missing = (uint32_t)(((uint64_t)1 << f->count) - 1);
+    return (uint32_t)(((uint64_t)1 << count) - 1);
+}
+
+/* @param missing  a bit for each field to read */
+static void read_missing(struct mill_fields *f, const char *text, size_t size, uint32_t missing)
+{
     if (missing == 0 || !is_searchable(text, size)) {
         set_kinds(f, missing, MILL_BOXED);
         return;
@@ -424,5 +432,28 @@ void mill_fields_read(struct mill_fields *f, const char *text, size_t size)
                                                       ? cell_of_unescaped(token, is_text)
                                                       : (struct mill_cell){.kind = MILL_BOXED};
         }
+    }
+}
+
+void mill_fields_read(struct mill_fields *f, const char *text, size_t size)
+{
+    read_missing(f, text, size, first_bits(f->count));
+}
+
+void mill_fields_expect(struct mill_fields *f, uint32_t names_hash)
+{
+    f->expected_count = f->count;
+    f->expected_hash = names_hash;
+}
+
+void mill_fields_take(struct mill_fields *f, const struct mill_cell *record)
+{
+    uint32_t missing = first_bits(f->count);
+    if (record->known > 0 && record->known == parsed_fields_size(f->expected_count) &&
+        parsed_fields_read(record->ptr, f->expected_count, f->expected_hash, f->cells)) {
+        missing ^= first_bits(f->expected_count);
+    }
+    if (missing != 0) {
+        read_missing(f, record->ptr, record->len, missing);
     }
 }

@@ -167,7 +167,6 @@ static int write_partitions(struct conversion *c, struct error *e)
     struct merge merge;
     const struct shuffle_entry *entry = NULL;
     int rc = end_run(c, e);
-    shuffle_seal(c->sorter);
     rc = rc == 0 ? merge_open(&merge, &c->sorter, 1, 0, e) : rc;
     if (rc != 0) {
         return rc;

@@ -742,7 +742,6 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
         return rc;
     }
     rc = rc == 0 ? take_list(all, &all->ids, 0, e) : rc;
-    shuffle_seal(&all->seen);
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {
         rc = finish(all, &all->items[i], e);
     }

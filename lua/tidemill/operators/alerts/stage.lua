@@ -186,7 +186,7 @@ local function make_put(linker, node)
    local made = {}
    function made.put(k, v, origin, time, start_ms, end_ms, is_filled)
       write_key(key_buffer, k)
-      C.mill_timed_begin(value, time, 0)
+      C.mill_buffer_clear(value)
       C.mill_pack_array(value, start_ms and 4 or 1)
       if start_ms then
          C.mill_pack_number(value, start_ms)
@@ -194,15 +194,15 @@ local function make_put(linker, node)
          C.mill_pack_boolean(value, is_filled)
       end
       pack(value, v)
-      if C.mill_shuffle_packed(s, key_buffer, value, origin) ~= 0 then
+      if C.mill_shuffle_timed(s, key_buffer, value, time, origin) ~= 0 then
          error("the record is larger than 16 MiB", 0)
       end
    end
    function made.withdraw(k, origin, time)
       write_key(key_buffer, k)
-      C.mill_timed_begin(value, time, 0)
+      C.mill_buffer_clear(value)
       C.mill_pack_array(value, 0)
-      C.mill_shuffle_packed(s, key_buffer, value, origin)
+      C.mill_shuffle_timed(s, key_buffer, value, time, origin)
    end
    return made
 end

@@ -305,6 +305,7 @@ end
 M.has_calls = true
 M.gives_changes = true
 
+M.parsed = "reads"
 M.gather, M.takes_bytes = time_order.gather, time_order.takes_bytes
 
 function M.head() return HEAD end

@@ -108,8 +108,8 @@ local function write_code(node)
       lines[i] = ("if x%d then C.mill_pack_number(value, %.0f) C.mill_pack_number(value, x%d) end")
          :format(i, series.id, i)
    end
-   return ("C.mill_timed_begin(value, time, 0) C.mill_pack_array(value, n) %s %s "
-      .. "failure = C.mill_shuffle_packed(s, key, value, origin)")
+   return ("C.mill_buffer_clear(value) C.mill_pack_array(value, n) %s %s "
+      .. "failure = C.mill_shuffle_timed(s, key, value, time, origin)")
       :format(table.concat(lines, " "), node.others[1] and "pack(value, v)" or "")
 end
 

@@ -44,6 +44,7 @@ function M.lineage(t, node, row)
    return t.with(row, { key = t.terms.NIL })
 end
 
+M.parsed = "passes"
 M.gives_changes, M.takes_states = true, true
 M.gather, M.takes_bytes = time_order.gather, time_order.takes_bytes
 

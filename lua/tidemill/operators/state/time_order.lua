@@ -12,7 +12,7 @@ local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
 local C = abi.C
-local type, error, is_view, text_of = type, error, views.is_view, views.text_of
+local type, error, is_view = type, error, views.is_view
 
 local M = {}
 
@@ -60,20 +60,23 @@ local function make_put(linker, node)
    local s, key_buffer, value = linker:shuffle_of(node), linker.key, linker.value
    local write_key, pack = values.key, values.pack
    local copy, joins = records.copy, node.joins_latest
+   local parsed_of = views.parser(linker:parsed_fields(node))
    local made = {}
-   function made.put(k, v, time, input, origin)
-      local text, size -- after a call of C, LuaJIT would have to allocate the view
-      if not joins and is_view(v) then text, size = text_of(v) end
+   function made.put(k, v, time, origin)
+      local record -- first: after a call of C, LuaJIT would have to allocate the view
+      if is_view(v) and (not joins or views.is_readable(v)) then record = parsed_of(v) end
       write_key(key_buffer, k)
-      -- A side of a pair has no views in it. A record that cannot be read fails here, not there.
-      if joins and (type(v) == "table" or is_view(v) and not views.is_readable(v)) then
-         v = copy(v)
+      local rc
+      if record then
+         rc = C.mill_shuffle_parsed(s, key_buffer, record, time, origin)
+      else
+         -- A side of a pair has no views in it. A record that cannot be read fails here, not there.
+         if joins and (type(v) == "table" or is_view(v)) then v = copy(v) end
+         C.mill_buffer_clear(value)
+         pack(value, v)
+         rc = C.mill_shuffle_timed(s, key_buffer, value, time, origin)
       end
-      C.mill_timed_begin(value, time, input)
-      if size then C.mill_pack_record(value, text, size) else pack(value, v) end
-      if C.mill_shuffle_packed(s, key_buffer, value, origin) ~= 0 then
-         error("the record is larger than 16 MiB", 0)
-      end
+      if rc ~= 0 then error("the record is larger than 16 MiB", 0) end
    end
    return made
 end
@@ -91,8 +94,8 @@ function M.gather(w, node, stage, input)
    local still_counts = node.joins_latest and input == 1
    if not still_counts then refuse_late(w, node, stage) end
    if node.event then
-      w:add("%s(%s, %s, %s, %d, %s)", w:made("timed" .. node.id, node, make_put, "put"), w.key,
-         w.value, w.time, input, w.origin)
+      w:add("%s(%s, %s, %s, %s)", w:made("timed" .. node.id, node, make_put, "put"), w.key,
+         w.value, w.time, w.origin)
    else
       w:add("%s(%s, %s, %s)", w:upvalue("shuffle" .. stage, { kind = "shuffle", stage = stage }),
          w.key, w.value, w.origin)
@@ -138,6 +141,8 @@ function M.lineage(t, _, row)
    t:keeps_value(row.value)
    return row
 end
+
+M.parsed = "passes"
 
 function M.head() return HEAD end
 

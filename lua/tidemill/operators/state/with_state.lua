@@ -75,7 +75,8 @@ end
 --- function, it still compiles these, and in the interpreter the FFI is slow.
 local function make_steps(linker, node)
    local input, ctl, rt = linker.input, linker.control, linker.runtime
-   local call, value_of, key_of = input.call, rt.make_reader(), rt.key_of
+   local call, key_of = input.call, rt.key_of
+   local value_of = rt.make_reader(linker:parsed_fields(node))
    local head = linker.heads[linker.plan.stage_of[node] - 1]
    local key_use = node.migration and "any" or summary.to_optimize(node):argument(1).use
    local reads_key, shares_key = key_use ~= "none", key_use == "members"
@@ -102,12 +103,15 @@ local function make_steps(linker, node)
    end
    made.record_of = record_of
 
-   --- Have C make group i. @return number? time of its call; nil: there are no more
+   --- Begin the call of group i. @return number? time of its call; nil: there are no more
    --- @return any key, only if the function reads it
    function made.next_call(i)
       local last = key
       key = nil -- this call may be stopped halfway
-      if not C.mill_call_next(call, i) then
+      if i < call.listed_end then
+         local listed = call.listed[i]
+         call.time_ms, call.has_next = listed.time_ms, listed.has_next
+      elseif not C.mill_call_next(call, i) then
          ctl.n = i
          return nil
       end
@@ -267,6 +271,7 @@ return {
       }
    end,
 
+   parsed = "reads",
    has_calls = true,
    gives_changes = true,
    takes_states = true,

@@ -79,7 +79,6 @@ static void a_row_becomes_an_entry_for_each_item_and_window(void **unused)
     shuffle_init(&shuffle, "/nonexistent", MIB);
     struct change change = {.sign = CHANGE_WITHDRAWN, .id = {"\1", 1}};
     assert_int_equal(change_send(&shuffle, buffer_slice(&row), &change, &scratch, NULL), 0);
-    shuffle_seal(&shuffle);
     uint32_t shard = shard_of_group(key_group_of(hash_key(ROW_KEY.data, ROW_KEY.size)));
     assert_int_equal(merge_open(&m, &all, 1, shard, NULL), 0);
     for (uint64_t i = 0; i < 6; i++) {

@@ -170,9 +170,6 @@ static void comes_out_sorted(struct world *w)
         qsort(w->records, w->count, sizeof *w->records, compare_records);
     }
     uint32_t at = 0;
-    for (uint32_t i = 0; i < w->worker_count; i++) {
-        shuffle_seal(&w->shuffles[i]);
-    }
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
         struct merge m;
         struct error e = {0};
@@ -278,9 +275,6 @@ static void keys_with_a_common_beginning_come_in_order(void **state)
         const struct shuffle_entry *entry = NULL;
         begin_world(&w, seed);
         add_endings(&w, common, sizes[seed / 20]);
-        for (uint32_t i = 0; i < w.worker_count; i++) {
-            shuffle_seal(&w.shuffles[i]);
-        }
         assert_int_equal(merge_open(&m, w.list, w.worker_count, 0, NULL), 0);
         for (uint32_t i = 0; i < ENDINGS * OF_EACH; i++) {
             assert_int_equal(merge_next(&m, &entry, NULL), 1);
@@ -307,7 +301,6 @@ static void records_of_two_inputs_come_one_input_after_the_other(void **state)
         s.input = i % 2 == 0;
         assert_int_equal(shuffle_add(&s, key, &cell, i), 0);
     }
-    shuffle_seal(&s);
     assert_true(s.run_count > 3 && s.count > 0);
     struct merge m;
     const struct shuffle_entry *entry = NULL;
@@ -357,9 +350,6 @@ static void shards_are_merged_by_several_threads_at_once(void **state)
     for (uint64_t order = 0; order < 100; order++) {
         add_block(&w, order);
     }
-    for (uint32_t i = 0; i < w.worker_count; i++) {
-        shuffle_seal(&w.shuffles[i]);
-    }
     struct share even = {.world = &w, .first_shard = 0};
     struct share odd = {.world = &w, .first_shard = 1};
     pthread_t other;
@@ -394,7 +384,6 @@ static void begin_with_damage(struct world *w, off_t size)
     }
     for (uint32_t i = 0; i < w->worker_count; i++) {
         assert_int_equal(shuffle_spill(&w->shuffles[i]), 0);
-        shuffle_seal(&w->shuffles[i]);
         assert_int_equal(ftruncate(w->shuffles[i].spill.fd, size), 0);
     }
 }

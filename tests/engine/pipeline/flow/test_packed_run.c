@@ -52,6 +52,25 @@ static void entries_come_back(void **state)
     assert_int_equal(packed_run_next(&run, &entry, NULL), 0);
 }
 
+static void a_time_travels_as_earlier_versions_sent_it(void **state)
+{
+    (void)state;
+    static const char wanted[] = "\x93\xcd\x01\x02\x01\xd5\x01{}";
+    static const char row[] = "....{}";
+    OWNED_BUFFER b = {.max = SIZE_MAX};
+    struct shuffle_entry entry = {.key = "k",
+                                  .key_size = 1,
+                                  .input = 1,
+                                  .parsed_size = 4,
+                                  .cell = cell_bytes(MILL_RECORD, slice_of(row + 4))};
+    shuffle_entry_set_time(&entry, 258);
+    packed_run_add(&b, &entry, 0);
+    struct packed_run run = {0, buffer_slice(&b)};
+    assert_int_equal(packed_run_next(&run, &entry, NULL), 1);
+    assert_true(entry.cell.kind == MILL_PACKED && !entry.has_time && entry.parsed_size == 0);
+    assert_true(slice_is(cell_slice(&entry.cell), wanted) && run.entries.size == 0);
+}
+
 static void a_cut_entry_or_one_of_another_shard_is_damage(void **state)
 {
     (void)state;
@@ -98,6 +117,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(entries_come_back),
+        cmocka_unit_test(a_time_travels_as_earlier_versions_sent_it),
         cmocka_unit_test(a_cut_entry_or_one_of_another_shard_is_damage),
         cmocka_unit_test(equal_keys_merge_in_the_order_of_arrival),
     };

@@ -73,23 +73,25 @@ static void same_entry(const struct shuffle_entry *a, const struct shuffle_entry
 
 static int write_run(struct mill_shuffle *s, struct shuffle_run *run, struct error *e)
 {
-    return run_file_write(&s->spill, s->entries, s->sorted, s->shard_start, run, e);
+    return run_file_write(&s->spill, s->lanes, run, e);
 }
 
 /* Write what is in memory as a run and read it back, shard by shard. */
 static void comes_back(struct mill_shuffle *s, struct shuffle_run *run)
 {
     struct error e = {0};
-    shuffle_seal(s);
     assert_int_equal(write_run(s, run, &e), 0);
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
         struct run_reader r;
         struct shuffle_entry entry;
         run_reader_init(&r, &s->spill, run->shard_offset[shard], run->shard_offset[shard + 1]);
-        for (uint32_t i = s->shard_start[shard]; i < s->shard_start[shard + 1]; i++) {
+        const struct shuffle_lane *lane = &s->lanes[shard];
+        struct shuffle_refs sorted = shuffle_sort(&lane, 1);
+        for (uint32_t i = 0; i < sorted.count; i++) {
             assert_int_equal(run_reader_next(&r, &entry, &e), 1);
-            same_entry(&entry, &s->entries[s->sorted[i]]);
+            same_entry(&entry, sorted.items[i].entry);
         }
+        memory_free(sorted.items);
         assert_int_equal(run_reader_next(&r, &entry, &e), 0);
         assert_int_equal(run_reader_next(&r, &entry, &e), 0);
         run_reader_deinit(&r);
@@ -163,7 +165,6 @@ static void several_runs_share_a_file(void **state)
         add(&x->shuffle, i, 12, &cell);
     }
     comes_back(&x->shuffle, &first);
-    x->shuffle.count = 0;
     for (uint32_t i = 50; i < 90; i++) {
         add(&x->shuffle, i, 12, &cell);
     }
@@ -213,7 +214,6 @@ static void a_full_disk_is_an_error(void **state)
     struct error e = {0};
     struct mill_cell cell = number_cell(1, 1);
     add(&x->shuffle, 1, 12, &cell);
-    shuffle_seal(&x->shuffle);
     x->shuffle.spill.fd = open("/dev/full", O_RDWR | O_CLOEXEC);
     assert_int_equal(write_run(&x->shuffle, &run, &e), MILL_ENOSPC);
     assert_int_equal(e.code, MILL_ENOSPC);

@@ -30,9 +30,23 @@ static int add_number(struct mill_shuffle *s, const char *key, double v, uint32_
     return rc;
 }
 
-static const struct shuffle_entry *sorted(const struct mill_shuffle *s, uint32_t i)
+/* What sort_lanes has found. */
+static const struct shuffle_entry *in_order[10000];
+static uint32_t shard_start[SHARD_COUNT + 1];
+
+static void sort_lanes(const struct mill_shuffle *s)
 {
-    return &s->entries[s->sorted[i]];
+    assert_true(s->count <= sizeof in_order / sizeof(void *));
+    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
+        const struct shuffle_lane *lane = &s->lanes[shard];
+        struct shuffle_refs refs = shuffle_sort(&lane, 1);
+        for (uint32_t i = 0; i < refs.count; i++) {
+            in_order[shard_start[shard] + i] = refs.items[i].entry;
+        }
+        shard_start[shard + 1] = shard_start[shard] + refs.count;
+        memory_free(refs.items);
+    }
+    assert_int_equal(shard_start[SHARD_COUNT], s->count);
 }
 
 static void an_empty_one_has_empty_shards(void **state)
@@ -40,9 +54,9 @@ static void an_empty_one_has_empty_shards(void **state)
     (void)state;
     struct mill_shuffle s;
     shuffle_init(&s, "/no/such/folder", 0);
-    shuffle_seal(&s);
+    sort_lanes(&s);
     for (int i = 0; i <= SHARD_COUNT; i++) {
-        assert_int_equal(s.shard_start[i], 0);
+        assert_int_equal(shard_start[i], 0);
     }
     assert_int_equal(shuffle_spill(&s), 0); /* nothing to write, so no file is needed */
     shuffle_deinit(&s);
@@ -60,9 +74,10 @@ static void a_record_is_copied_as_one(void **state)
     const struct buffer *key = &b;
     assert_int_equal(mill_shuffle_record(&s, key, text, 7, 0), 0);
     memset(text, 'x', sizeof text);
-    assert_int_equal(s.entries[0].cell.kind, MILL_RECORD);
-    assert_int_equal(s.entries[0].cell.len, 7);
-    assert_memory_equal(s.entries[0].cell.ptr, "{\"a\":1}", 7);
+    sort_lanes(&s);
+    assert_int_equal(in_order[0]->cell.kind, MILL_RECORD);
+    assert_int_equal(in_order[0]->cell.len, 7);
+    assert_memory_equal(in_order[0]->cell.ptr, "{\"a\":1}", 7);
     assert_int_equal(mill_shuffle_record(&s, key, text, LIMIT_RECORD_BYTES_MAX + 1, 0),
                      MILL_ELIMIT);
     assert_int_equal(s.count, 1);
@@ -104,10 +119,10 @@ static void records_of_a_key_keep_their_order(void **state)
         s.order = 100 - i / 100;
         assert_int_equal(add_number(&s, "key", i, 50 - i / 10 % 10), 0);
     }
-    shuffle_seal(&s);
+    sort_lanes(&s);
     for (uint32_t i = 1; i < COUNT; i++) {
-        const struct shuffle_entry *a = sorted(&s, i - 1);
-        const struct shuffle_entry *b = sorted(&s, i);
+        const struct shuffle_entry *a = in_order[i - 1];
+        const struct shuffle_entry *b = in_order[i];
         assert_true(a->order < b->order || (a->order == b->order && a->origin < b->origin) ||
                     (a->order == b->order && a->origin == b->origin && a->cell.num < b->cell.num));
     }
@@ -126,16 +141,16 @@ static void each_shard_has_its_key_groups(void **state)
         assert_int_equal(mill_shuffle_number(&s, &b, i, i % LIMIT_CHUNK_RECORDS_MAX), 0);
         buffer_deinit(&b);
     }
-    shuffle_seal(&s);
-    assert_int_equal(s.shard_start[0], 0);
-    assert_int_equal(s.shard_start[SHARD_COUNT], 10000);
+    sort_lanes(&s);
+    assert_int_equal(shard_start[0], 0);
+    assert_int_equal(shard_start[SHARD_COUNT], 10000);
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
-        assert_in_range(s.shard_start[shard + 1] - s.shard_start[shard], 500, 750);
-        for (uint32_t i = s.shard_start[shard]; i < s.shard_start[shard + 1]; i++) {
-            const struct shuffle_entry *e = sorted(&s, i);
+        assert_in_range(shard_start[shard + 1] - shard_start[shard], 500, 750);
+        for (uint32_t i = shard_start[shard]; i < shard_start[shard + 1]; i++) {
+            const struct shuffle_entry *e = in_order[i];
             assert_int_equal(shard_of_group(e->key_group), shard);
             assert_int_equal(e->key_group, key_group_of(hash_key(e->key, e->key_size)));
-            assert_true(i == s.shard_start[shard] || shuffle_compare(sorted(&s, i - 1), e) < 0);
+            assert_true(i == shard_start[shard] || shuffle_compare(in_order[i - 1], e) < 0);
         }
     }
     shuffle_deinit(&s);
@@ -158,17 +173,17 @@ static void keys_and_values_are_copied(void **state)
     assert_int_equal(mill_shuffle_packed(&s, k, &value, 3), 0);
     memset(key.data, 'x', key.size);
     memset(value.data, 'x', value.size);
-    shuffle_seal(&s);
+    sort_lanes(&s);
     for (uint32_t i = 0; i < 3; i++) {
-        assert_int_equal(sorted(&s, i)->key_size, 4);
-        assert_memory_equal(sorted(&s, i)->key, "\x20key", 4);
+        assert_int_equal(in_order[i]->key_size, 4);
+        assert_memory_equal(in_order[i]->key, "\x20key", 4);
     }
-    assert_int_equal(sorted(&s, 0)->cell.len, 0);
-    assert_non_null(sorted(&s, 0)->cell.ptr);
-    assert_int_equal(sorted(&s, 1)->cell.kind, MILL_STRING);
-    assert_memory_equal(sorted(&s, 1)->cell.ptr, "a\0b", 3);
-    assert_int_equal(sorted(&s, 2)->cell.kind, MILL_PACKED);
-    assert_memory_equal(sorted(&s, 2)->cell.ptr, "\x91\xc0", 2);
+    assert_int_equal(in_order[0]->cell.len, 0);
+    assert_non_null(in_order[0]->cell.ptr);
+    assert_int_equal(in_order[1]->cell.kind, MILL_STRING);
+    assert_memory_equal(in_order[1]->cell.ptr, "a\0b", 3);
+    assert_int_equal(in_order[2]->cell.kind, MILL_PACKED);
+    assert_memory_equal(in_order[2]->cell.ptr, "\x91\xc0", 2);
     buffer_deinit(&key);
     buffer_deinit(&value);
     shuffle_deinit(&s);
@@ -181,8 +196,8 @@ static uint64_t origin_in(const struct shuffle_origin *chunk, uint32_t index)
     shuffle_init(&s, "/no/such/folder", ROOMY);
     s.origin = *chunk;
     assert_int_equal(add_number(&s, "a", 1, index), 0);
-    shuffle_seal(&s);
-    uint64_t origin = sorted(&s, 0)->origin;
+    sort_lanes(&s);
+    uint64_t origin = in_order[0]->origin;
     shuffle_deinit(&s);
     return origin;
 }
@@ -235,7 +250,7 @@ static void what_does_not_fit_goes_to_disk(void **state)
     shuffle_init(&s, folder, 10000);
     for (uint32_t i = 0; i < 1000; i++) {
         assert_int_equal(add_number(&s, "key", i, 0), 0);
-        assert_true(shuffle_memory(&s) < 10200);
+        assert_true(s.bytes < 10200);
     }
     assert_in_range(s.run_count, 5, 20);
     assert_true(s.spill.size > 30000);
@@ -243,10 +258,10 @@ static void what_does_not_fit_goes_to_disk(void **state)
     shuffle_clear(&s);
     assert_int_equal(s.run_count, 0);
     assert_true(s.spill.size == 0);
-    assert_true(shuffle_memory(&s) == 0);
+    assert_true(s.bytes == 0);
     assert_int_equal(add_number(&s, "key", 5, 0), 0);
-    shuffle_seal(&s);
-    assert_int_equal(s.shard_start[SHARD_COUNT], 1);
+    sort_lanes(&s);
+    assert_int_equal(shard_start[SHARD_COUNT], 1);
     shuffle_deinit(&s);
     folder_remove(folder);
 }
@@ -280,14 +295,12 @@ static void a_steady_load_allocates_nothing(void **state)
     struct mill_cell cell = {.kind = MILL_NUMBER, .len = 1, .num = 1};
     uint64_t before = 0;
     for (int round = 0; round < 4; round++) {
-        for (uint32_t i = 0; i < 1000; i++) {
+        for (uint32_t i = 0; i < 500; i++) {
             assert_int_equal(shuffle_add(&s, key, &cell, i), 0);
         }
-        shuffle_seal(&s);
         shuffle_clear(&s);
         before = round == 0 ? memory_allocation_count() : before;
     }
-    /* qsort of the C library takes what is small from the stack */
     assert_int_equal(memory_allocation_count(), before);
     buffer_deinit(&b);
     shuffle_deinit(&s);
@@ -300,7 +313,6 @@ static void run_epoch(struct mill_shuffle *s, int records)
     for (int i = 0; i < records; i++) {
         assert_int_equal(add_number(s, "k", i, 0), 0);
     }
-    shuffle_seal(s);
     shuffle_clear(s);
 }
 
@@ -310,19 +322,32 @@ static void the_room_of_a_large_epoch_goes_when_others_do_not_use_it(void **stat
     struct mill_shuffle s;
     shuffle_init(&s, "/no/such/folder", ROOMY);
     run_epoch(&s, 40000);
-    for (int epoch = 0; epoch < 200; epoch++) {
-        run_epoch(&s, 1);
-        assert_true(epoch > 97 || s.capacity == 65536);
-    }
-    assert_int_equal(s.capacity, 1024);
-    assert_int_equal(s.sort_capacity, 1024);
-    run_epoch(&s, 1500);
-    assert_int_equal(s.capacity, 2048);
-    for (int epoch = 0; epoch < 200; epoch++) {
-        run_epoch(&s, epoch % 50 == 0 ? 1500 : 1);
-    }
-    assert_int_equal(s.capacity, 2048);
+    const struct shuffle_lane *lane = &s.lanes[shard_of_group(key_group_of(hash_key(" k", 2)))];
+    run_epoch(&s, 20000);
+    assert_int_equal(lane->capacity, 65536);
+    run_epoch(&s, 1);
+    assert_int_equal(lane->capacity, 0);
     shuffle_deinit(&s);
+}
+
+static void a_shuffle_may_use_the_room_that_others_leave(void **state)
+{
+    (void)state;
+    char *folder = folder_create();
+    int64_t room = 100000;
+    struct mill_shuffle s;
+    shuffle_init(&s, folder, 1000);
+    s.common_room = &room;
+    while (room > 0) {
+        assert_int_equal(add_number(&s, "k", 1, 0), 0);
+        assert_int_equal(s.run_count, 0);
+    }
+    assert_int_equal(add_number(&s, "k", 1, 0), 0);
+    assert_int_equal(s.run_count, 1);
+    shuffle_clear(&s);
+    assert_int_equal(room, 100000);
+    shuffle_deinit(&s);
+    folder_remove(folder);
 }
 
 static void touch_number(struct table *t, const char *key, double v, uint32_t count)
@@ -344,8 +369,8 @@ static void fill_table(struct table *t)
 
 static const struct shuffle_entry *find(const struct mill_shuffle *s, const char *key)
 {
-    for (uint32_t i = 0; i < s->shard_start[SHARD_COUNT]; i++) {
-        const struct shuffle_entry *e = sorted(s, i);
+    for (uint32_t i = 0; i < s->count; i++) {
+        const struct shuffle_entry *e = in_order[i];
         if (e->key_size == strlen(key) + 1 && memcmp(e->key + 1, key, strlen(key)) == 0) {
             return e;
         }
@@ -363,8 +388,8 @@ static void a_table_gives_its_touched_keys(void **state)
     fill_table(&t);
     s.order = 3;
     shuffle_add_table(&s, &t);
-    shuffle_seal(&s);
-    assert_int_equal(s.shard_start[SHARD_COUNT], 2);
+    sort_lanes(&s);
+    assert_int_equal(shard_start[SHARD_COUNT], 2);
     const struct shuffle_entry *number = find(&s, "number");
     const struct shuffle_entry *text = find(&s, "text");
     assert_non_null(number);
@@ -395,8 +420,8 @@ static void a_table_can_be_cleared_once_it_is_on_disk(void **state)
     table_clear(&t);
     touch_number(&t, "number", 2, 1);
     shuffle_add_table(&s, &t);
-    shuffle_seal(&s);
-    assert_int_equal(s.shard_start[SHARD_COUNT], 1);
+    sort_lanes(&s);
+    assert_int_equal(shard_start[SHARD_COUNT], 1);
     shuffle_deinit(&s);
     table_deinit(&t);
     folder_remove(folder);
@@ -427,13 +452,13 @@ static void panes_are_sorted_by_time(void **state)
         touch_pane(&t, (i * 7) % 30 * 1000, key);
     }
     shuffle_add_table(&s, &t);
-    shuffle_seal(&s);
+    sort_lanes(&s);
     for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
-        for (uint32_t i = s.shard_start[shard]; i < s.shard_start[shard + 1]; i++) {
-            const char *key = sorted(&s, i)->key;
+        for (uint32_t i = shard_start[shard]; i < shard_start[shard + 1]; i++) {
+            const char *key = in_order[i]->key;
             assert_int_equal(shard_of_group(pane_header_group(key)), shard);
-            if (i > s.shard_start[shard]) {
-                assert_true(memcmp(sorted(&s, i - 1)->key, key, PANE_HEADER_BYTES) <= 0);
+            if (i > shard_start[shard]) {
+                assert_true(memcmp(in_order[i - 1]->key, key, PANE_HEADER_BYTES) <= 0);
             }
         }
     }
@@ -453,10 +478,10 @@ static void spans_are_sorted_by_key_then_by_their_first_time(void **state)
     touch_pane(&t, 20, "b");
     touch_pane(&t, 10, "a");
     shuffle_add_table(&s, &t);
-    shuffle_seal(&s);
+    sort_lanes(&s);
     uint32_t found = 0;
     for (uint32_t i = 0; i < s.count; i++) {
-        const struct shuffle_entry *entry = sorted(&s, i);
+        const struct shuffle_entry *entry = in_order[i];
         assert_int_equal(entry->key_size, 2);
         assert_int_equal(entry->key_group, key_group_of(hash_key(entry->key, 2)));
         if (entry->key[1] == 'a') {
@@ -518,13 +543,14 @@ static void keys_of_one_size_are_sorted_however_many_bytes_differ(void **state)
                                           .key_group = (uint16_t)chance_below(&c, 4),
                                           .input = (uint16_t)chance_below(&c, 2 + round % 2),
                                           .origin = is_in_order ? n / 2 : chance_below(&c, 9),
-                                          .cell = {.kind = MILL_NUMBER}};
+                                          .cell = {.kind = MILL_NUMBER, .num = n}};
             assert_int_equal(shuffle_add_entry(&s, &entry), 0);
         }
-        shuffle_seal(&s);
+        sort_lanes(&s);
         for (uint32_t i = 1; i < s.count; i++) {
-            int order = shuffle_compare(sorted(&s, i - 1), sorted(&s, i));
-            assert_true(order < 0 || (order == 0 && s.sorted[i - 1] < s.sorted[i]));
+            int order = shuffle_compare(in_order[i - 1], in_order[i]);
+            assert_true(order < 0 ||
+                        (order == 0 && in_order[i - 1]->cell.num < in_order[i]->cell.num));
         }
         shuffle_deinit(&s);
     }
@@ -546,7 +572,7 @@ static void keys_with_long_common_beginnings_are_sorted(void **state)
         for (uint32_t n = 0; n < count; n++) {
             memset(key, 0, sizeof key);
             if (n > 0) {
-                const struct shuffle_entry *old = &s.entries[chance_below(&c, n)];
+                const struct shuffle_entry *old = s.lanes[0].entries[chance_below(&c, n)];
                 memcpy(key, old->key, old->key_size);
             }
             key[chance_below(&c, size_max)] = (char)(chance_below(&c, values) * 0x81);
@@ -556,15 +582,17 @@ static void keys_with_long_common_beginnings_are_sorted(void **state)
                 .key_size = is_cut ? 1 + chance_below(&c, size_max) : size_max,
                 .key_group = (uint16_t)chance_below(&c, 2),
                 .input = (uint16_t)chance_below(&c, 2),
+                .order = round % 4 < 2 ? 0 : chance_below(&c, 300),
                 .origin = round % 7 < 4 ? n / 2 : chance_below(&c, 9),
-                .cell = {.kind = MILL_NUMBER},
+                .cell = {.kind = MILL_NUMBER, .num = n},
             };
             assert_int_equal(shuffle_add_entry(&s, &entry), 0);
         }
-        shuffle_seal(&s);
+        sort_lanes(&s);
         for (uint32_t i = 1; i < count; i++) {
-            int order = shuffle_compare(sorted(&s, i - 1), sorted(&s, i));
-            assert_true(order < 0 || (order == 0 && s.sorted[i - 1] < s.sorted[i]));
+            int order = shuffle_compare(in_order[i - 1], in_order[i]);
+            assert_true(order < 0 ||
+                        (order == 0 && in_order[i - 1]->cell.num < in_order[i]->cell.num));
         }
         shuffle_deinit(&s);
     }
@@ -590,13 +618,14 @@ static void short_keys_of_several_sizes_are_sorted(void **state)
                                           .key_group = (uint16_t)chance_below(&c, 2),
                                           .input = (uint16_t)chance_below(&c, 1 + round % 3),
                                           .origin = round % 5 > 0 ? n / 2 : chance_below(&c, 9),
-                                          .cell = {.kind = MILL_NUMBER}};
+                                          .cell = {.kind = MILL_NUMBER, .num = n}};
             assert_int_equal(shuffle_add_entry(&s, &entry), 0);
         }
-        shuffle_seal(&s);
+        sort_lanes(&s);
         for (uint32_t i = 1; i < s.count; i++) {
-            int order = shuffle_compare(sorted(&s, i - 1), sorted(&s, i));
-            assert_true(order < 0 || (order == 0 && s.sorted[i - 1] < s.sorted[i]));
+            int order = shuffle_compare(in_order[i - 1], in_order[i]);
+            assert_true(order < 0 ||
+                        (order == 0 && in_order[i - 1]->cell.num < in_order[i]->cell.num));
         }
         shuffle_deinit(&s);
     }
@@ -617,6 +646,7 @@ TEST_SUITE()
         cmocka_unit_test(a_disk_that_fails_is_remembered_until_the_next_epoch),
         cmocka_unit_test(a_steady_load_allocates_nothing),
         cmocka_unit_test(the_room_of_a_large_epoch_goes_when_others_do_not_use_it),
+        cmocka_unit_test(a_shuffle_may_use_the_room_that_others_leave),
         cmocka_unit_test(a_table_gives_its_touched_keys),
         cmocka_unit_test(a_table_can_be_cleared_once_it_is_on_disk),
         cmocka_unit_test(panes_are_sorted_by_time),

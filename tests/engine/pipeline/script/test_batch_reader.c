@@ -37,7 +37,6 @@ static int set_up(void **state)
         }
         add(&w->shuffle, i);
     }
-    shuffle_seal(&w->shuffle);
     w->shuffles[0] = &w->shuffle;
     batch_init(&w->batch, w->folder);
     w->batch.shuffles = w->shuffles;

@@ -32,8 +32,6 @@ static void a_shuffle_of_its_own_is_merged_too(void **state)
         shuffle_init(&shuffles[i], "/no/such/folder", MIB);
         assert_int_equal(shuffle_add(&shuffles[i], key, &cell, 0), 0);
     }
-    shuffle_seal(&shuffles[0]);
-    shuffle_seal(&shuffles[1]);
     struct stage_task task = {.shard = shard_of_group(key_group_of(hash_key(key.data, key.size))),
                               .shuffles = workers,
                               .worker_count = 2};

@@ -55,9 +55,11 @@ static void look(struct world *w, int64_t due_ms, int64_t came_ms[KEYS])
     struct due_lists t;
     due_lists_init(&t, STATE_OF(&w->task), w->area, w->epoch, (uint64_t)due_ms + 1, 1000);
     assert_int_equal(due_lists_mark(&t, &own, NULL), 0);
-    for (uint32_t i = 0; i < own.count; i++) {
-        assert_true(shard_is_mark(&own.entries[i]));
-        came_ms[bytes_get_u32(own.entries[i].key)] = due_ms;
+    for (const struct shuffle_lane *lane = own.lanes; lane < own.lanes + SHARD_COUNT; lane++) {
+        for (uint32_t i = 0; i < lane->count; i++) {
+            assert_true(shard_is_mark(lane->entries[i]));
+            came_ms[bytes_get_u32(lane->entries[i]->key)] = due_ms;
+        }
     }
     shuffle_deinit(&own);
     commit(w);

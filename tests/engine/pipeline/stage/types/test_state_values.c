@@ -75,8 +75,10 @@ static void run_value_epoch(struct value_world *w, uint64_t due_ms)
     job_begin(j);
     state_values_init(&v, &c, w->type, 1);
     assert_int_equal(state_values_begin(&v, due_ms, NULL, NULL), 0);
-    for (uint32_t i = 0; i < v.marks.count; i++) {
-        is_marked[bytes_get_u16(v.marks.entries[i].key + 3)] = true;
+    for (uint32_t shard = 0; shard < SHARD_COUNT; shard++) {
+        for (uint32_t i = 0; i < v.marks.lanes[shard].count; i++) {
+            is_marked[bytes_get_u16(v.marks.lanes[shard].entries[i]->key + 3)] = true;
+        }
     }
     for (uint32_t i = 0; i < VALUE_KEYS; i++) {
         visit_key(w, &v, i, is_marked[i]);
