@@ -142,6 +142,15 @@ static int copy_values(const struct rocksdb_store *s, struct store_lookup *l, st
     return rc == 0 ? 0 : error_set(e, rc, "%s: %zu bytes do not fit", s->path, bytes);
 }
 
+static size_t bytes_found(const struct store_lookup *l)
+{
+    size_t bytes = 0;
+    for (uint32_t i = 0; i < l->count; i++) {
+        bytes += l->found[i].data != NULL ? l->keys[i].size + l->found[i].size : 0;
+    }
+    return bytes;
+}
+
 int store_read_get_many(struct store *base, struct store_lookup *l, struct error *e)
 {
     struct rocksdb_store *s = store_when_whole(base);
@@ -169,6 +178,7 @@ int store_read_get_many(struct store *base, struct store_lookup *l, struct error
     }
     if (has_recent) {
         recent_release(s->recent, &view);
+        recent_note_found(s->recent, bytes_found(l));
     }
     if (rc != 0) {
         memset(l->found, 0, l->count * sizeof *l->found);

@@ -90,14 +90,20 @@ void recent_set_cache(struct rocksdb_store *s, size_t bytes)
     fit_cache(s);
 }
 
-/* Also brings the allowance up to date. */
-static size_t batch_bytes_max(struct rocksdb_store *s)
+void recent_note_found(struct recent *r, size_t bytes)
+{
+    LOCKED(&r->lock);
+    r->allowance.found += bytes;
+}
+
+/* Tell the allowance of a batch. @return how large it may be, to become a recent change */
+static size_t weigh_batch(struct rocksdb_store *s, size_t bytes)
 {
     uint64_t table_bytes = UINT64_MAX;
     (void)rocksdb_property_int_cf(s->db, store_handle(s, STORE_STATE),
                                   "rocksdb.live-sst-files-size", &table_bytes);
     LOCKED(&s->recent->lock);
-    s->recent->allowance.table_bytes = table_bytes;
+    allowance_note_write(&s->recent->allowance, bytes, table_bytes);
     return allowance_is_large(&s->recent->allowance) ? 2 * BATCH_BYTES_MAX : BATCH_BYTES_MAX;
 }
 
@@ -118,7 +124,7 @@ bool recent_takes(struct rocksdb_store *s, const struct store_batch *b,
 {
     size_t bytes = store_batch_bytes_of(b, STORE_STATE);
     bool fits =
-        bytes > 0 && bytes < failpoint_limit("TIDEMILL_TEST_BULK_BYTES", batch_bytes_max(s));
+        bytes > 0 && bytes < failpoint_limit("TIDEMILL_TEST_BULK_BYTES", weigh_batch(s, bytes));
     *changes = (struct sorted_changes){0};
     return fits && sorted_changes_init(changes, b, STORE_STATE);
 }

@@ -51,6 +51,9 @@ void recent_close(struct rocksdb_store *s);
 /** @param bytes  the option state_cache. No lock is held */
 void recent_set_cache(struct rocksdb_store *s, size_t bytes);
 
+/** Count the entries that a lookup has found in STATE. No lock is held. */
+void recent_note_found(struct recent *r, size_t bytes);
+
 /** With `lock` held. The view stays as it is now. @owns the caller, until recent_release */
 void recent_share(struct recent *r, struct recent_view *v);
 void recent_release(struct recent *r, struct recent_view *v);

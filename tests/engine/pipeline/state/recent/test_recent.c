@@ -453,14 +453,14 @@ static void the_pages_and_the_log_stay_within_their_limits(void **state)
         write_large(x, 0, MIB + i);
         assert_in_range(recent_of(x)->log.bytes, 1, 10 * MIB);
     }
-    for (uint32_t key = 1; key <= 9; key++) {
+    for (uint32_t key = 1; key <= 5; key++) {
         write_large(x, key, 12 * MIB);
-        assert_in_range(recent_of(x)->pages->bytes, 1, 92 * MIB);
+        assert_in_range(recent_of(x)->pages->bytes, 1, LIMIT_MEMTABLE_BYTES * LIMIT_MEMTABLE_COUNT);
     }
     assert_int_equal(open_again(x), 0);
     assert_large(x->store, 0, MIB + 11);
     assert_large(x->store, 1, 12 * MIB);
-    assert_large(x->store, 9, 12 * MIB);
+    assert_large(x->store, 5, 12 * MIB);
 }
 
 /* So many MiB of states, from a key on, to both stores. @return whether they became recent ones */
@@ -482,9 +482,17 @@ static bool write_states(struct fixture *x, uint32_t first, uint32_t mib)
 static void a_large_batch_stays_recent_if_that_spares_the_tables(void **state)
 {
     struct fixture *x = *state;
-    assert_true(write_states(x, 0, 17)); /* the tables are empty */
-    assert_false(write_states(x, 0, 33));
     assert_false(write_states(x, 0, 17));
+    for (uint32_t n = 0; n < 500; n++) {
+        char bytes[GROWING_BYTES];
+        OWNED_BUFFER value = {.max = MIB};
+        struct slice key = growing_key(bytes, 0, n);
+        struct slice found;
+        struct store_lookup lookup = {STORE_STATE, &key, 1, &value, &found};
+        assert_int_equal(store_get_many(x->store, &lookup, NULL), 0);
+    }
+    assert_true(write_states(x, 0, 17)); /* its keys were read */
+    assert_false(write_states(x, 2000, 17));
     assert_true(write_states(x, 0, 5));
     assert_true(write_states(x, 0, 5));
     assert_true(write_states(x, 0, 17)); /* the last changes have replaced others */
@@ -495,7 +503,8 @@ static void a_large_batch_stays_recent_if_that_spares_the_tables(void **state)
 static void recent_changes_take_their_last_memory_from_the_cache(void **state)
 {
     (void)state;
-    struct allowance a = {.cache_bytes = 16 * MIB, .table_bytes = GIB};
+    struct allowance a = {.cache_bytes = 16 * MIB, .found = 8 * MIB};
+    allowance_note_write(&a, 8 * MIB, GIB);
     assert_int_equal(allowance_of_recent(&a), 48 * MIB);
     allowance_note_merge(&a, 8 * MIB, MIB);
     assert_int_equal(allowance_of_recent(&a), 92 * MIB);
