@@ -189,6 +189,9 @@ static int show_sessions(const struct state_subject *s, const struct key_state *
 static int show_join(const struct state_subject *s, const struct key_state *k,
                      struct state_shown *into, struct error *e)
 {
+    if (s->aggregates[0] != '\0') { /* compile/kept_fields.lua writes the text */
+        msgpack_add_name(state_shown_more(into, "kept_fields"), s->aggregates);
+    }
     return show(s, k, group_view_join, into, e);
 }
 

@@ -62,6 +62,7 @@ static int add_entry(struct group_queue *q, struct row_change *c, bool is_first,
     struct slice value = hold(q, cell->ptr + 1, cell->len - 1);
     c->has_later = (byte & CHANGE_HAS_LATER) != 0;
     bool renews = c->is_settled && sign == CHANGE_ADDED; /* a cluster may bring several epochs */
+    c->is_restated = is_first && sign == CHANGE_REPEATED;
     c->is_event = sign == CHANGE_EVENT;
     c->is_settled = sign == CHANGE_SETTLED || c->is_event;
     c->is_repeated =
@@ -366,7 +367,8 @@ int group_give(struct group *g, const struct group_row *row, struct error *e)
     to->ordinal = (uint32_t)g->window.end_ms * 1021 + g->row_count++;
     to->changed = row->is_filled ? GROUP_FILLED : 0;
     to->row = (row->is_again ? MILL_ROW_AGAIN : 0u) | (row->id.size > 0 ? MILL_ROW_HAS_ID : 0u) |
-              (row->is_first ? MILL_ROW_FIRST : 0u) | (row->is_last ? LEDGER_ROW_FORGOTTEN : 0u);
+              (row->is_first ? MILL_ROW_FIRST : 0u) | (row->is_last ? LEDGER_ROW_FORGOTTEN : 0u) |
+              (row->is_restated ? LEDGER_ROW_RESTATED : 0u);
     to->start_ms = (double)(int64_t)row->window.start_ms;
     to->end_ms = (double)row->window.end_ms;
     to->state = cell_number((double)row->time_ms);

@@ -69,10 +69,11 @@ struct group_row {
     uint64_t time_ms;
     const struct mill_cell *cells;
     uint32_t cell_count;
-    uint32_t left; /**< mill_group.left */
-    bool is_again; /**< it has not changed */
-    bool is_first; /**< its id had no row before this epoch */
-    bool is_last;  /**< it is forgotten after this version */
+    uint32_t left;    /**< mill_group.left */
+    bool is_again;    /**< it has not changed */
+    bool is_restated; /**< ...but comes with other fields */
+    bool is_first;    /**< its id had no row before this epoch */
+    bool is_last;     /**< it is forgotten after this version */
     bool is_filled;
     const struct carried *from; /**< of the event that it passes on; else NULL */
 };

@@ -14,6 +14,9 @@
  *
  * A row that running() has forgotten comes as CHANGE_SETTLED. It leaves its set, and its pairs are
  * forgotten in turn. In a cluster, its last version may come in the same epoch.
+ *
+ * A row that a refresh gives with other fields comes as CHANGE_REPEATED. It replaces the stored
+ * one, and its pairs go on as unchanged.
  */
 #include "base/spool.h"
 #include "operators/changes/changes_form.h"
@@ -37,6 +40,7 @@ struct side_row {
     struct change_version was; /* value empty: it was not there */
     struct change_version is;
     bool is_changed;
+    bool is_restated;           /* only in which fields it has */
     bool is_forgotten;          /* after `is`, if it has that version */
     const struct carried *from; /* of an event; else NULL */
 };
@@ -70,6 +74,7 @@ static bool read_version(struct slice bytes, struct change_version *v)
 static int read_change(const struct row_change *c, struct side_row *row, struct error *e)
 {
     *row = (struct side_row){.id = row_change_name(c, 1), .is_changed = true};
+    row->is_restated = c->is_restated;
     row->is_forgotten = c->is_settled && !c->is_event;
     return read_version(c->old, &row->was) && read_version(c->new, &row->is) ? 0
                                                                              : row_set_damaged(e);
@@ -119,6 +124,11 @@ static struct mill_cell cell_of(const struct change_version *v)
     return v->value.size == 0 ? (struct mill_cell){.kind = MILL_EMPTY} : cell_of_msgpack(v->value);
 }
 
+static bool has_new_version(const struct side_row *row)
+{
+    return row->is_changed && !row->is_restated;
+}
+
 /* @param was  whether the pair existed before the epoch */
 static int give(struct join *j, const struct side_row *left, const struct side_row *right, bool was,
                 struct error *e)
@@ -132,7 +142,8 @@ static int give(struct join *j, const struct side_row *left, const struct side_r
         .time_ms = takes_left_time ? left->is.time_ms : right->is.time_ms,
         .cells = cells,
         .cell_count = 2,
-        .is_again = was && !left->is_changed && !right->is_changed,
+        .is_again = was && !has_new_version(left) && !has_new_version(right),
+        .is_restated = left->is_restated || right->is_restated,
         .is_first = !was && !j->may_come_again,
         .is_last = left->is_forgotten || right->is_forgotten,
         .from = left->from,

@@ -15,6 +15,7 @@ struct row_change {
     struct slice old; /**< data NULL: the row was not there */
     struct slice new; /**< data NULL: the row is withdrawn */
     bool is_repeated; /**< it was given again, and is the same */
+    bool is_restated; /**< nothing else has happened to it; `new` may have other fields */
     bool is_settled;  /**< it will never change again; without `new`, it has not changed either */
     bool is_event;    /**< it is settled because it is an event */
     bool has_later;   /**< the row is in a later window too */

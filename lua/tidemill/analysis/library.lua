@@ -3,6 +3,7 @@
 local ffi = require("tidemill.abi").ffi
 local is_exact = require("tidemill.values.numbers").is_exact
 local jutil = require "jit.util"
+local set_of = require("tidemill.values.collections").set_of
 
 local M = {}
 
@@ -76,6 +77,11 @@ local EFFECTS = {
    load = HIDES, loadstring = HIDES, loadfile = HIDES, dofile = HIDES,
 }
 
+--- Their results depend only on their arguments. Nothing else is known of them.
+local COMPUTES = set_of "mill.format_time mill.decimal mill.distance_km mill.starts_with \z
+   mill.ends_with mill.contains mill.between mill.field mill.trim mill.lower mill.upper"
+
+local computing = setmetatable({}, { __mode = "k" })
 local known = setmetatable({}, { __mode = "k" })
 
 --- Note the functions of a library's table. Each run of a script has its own copies of some.
@@ -86,6 +92,7 @@ function M.learn(functions, prefix)
       if type(value) == "function" then
          known[value] = EFFECTS[prefix .. name] or EFFECTS[prefix .. "*"] or known[value]
             or M.UNKNOWN
+         computing[value] = COMPUTES[prefix .. name] or computing[value]
       elseif type(value) == "table" and prefix == "" and name ~= "package" and name ~= "_G" then
          known[value] = EFFECTS[name .. ".*"]
          M.learn(value, name .. ".")
@@ -138,6 +145,15 @@ function M.effect_of(value)
    -- LuaJIT adds table.clear when it is first required.
    return known[value] or rawequal(value, rawget(table, "clear")) and EFFECTS["table.clear"]
       or M.UNKNOWN
+end
+
+--- Whether a function of the library gives the same for the same data, and does nothing else.
+---@param f function
+---@return boolean
+function M.is_repeatable(f)
+   local e = M.effect_of(f)
+   return computing[f]
+      or not (e.is_unknown or e.changes or e.passes or e.hides or e.reads_clock or e.is_random)
 end
 
 return M

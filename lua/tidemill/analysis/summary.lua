@@ -12,6 +12,8 @@ local identities = require "tidemill.analysis.identities"
 local inner = require "tidemill.analysis.inner"
 local lengths = require "tidemill.analysis.lengths"
 local library = require "tidemill.analysis.library"
+local paths = require "tidemill.analysis.paths"
+local repeatable = require "tidemill.analysis.repeatable"
 local set_of = require("tidemill.values.collections").set_of
 
 local M = {}
@@ -65,6 +67,20 @@ function M.to_optimize(node, f) return M.of(M.may_optimize(node) and (f or node.
 ---@param n integer from 1
 ---@return tidemill.Argument
 function Summary:argument(n) return arguments.of(self.f, n) end
+
+--- Whether it was written in a script or in one of its modules.
+---@return boolean
+function Summary:is_of_script() return library.is_of_script(self.f) end
+
+--- The nested fields of an argument that it needs.
+---@param n integer from 1
+---@param result tidemill.Need what is needed of its results
+---@param has_key boolean? its first result is needed whole
+---@return tidemill.Need? need nil unless it is repeatable (repeatable.lua)
+function Summary:need(n, result, has_key)
+   local code = self.f and repeatable.prove(self.f)
+   return code and paths.need(code, n, result, has_key)
+end
 
 --- The arguments that it changes or keeps, the variables that it changes, and whether it reads the
 --- clock or a side table. The calls that cannot be followed are taken to do none of this.

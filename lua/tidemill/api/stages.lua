@@ -15,6 +15,8 @@
 ---                only of the key
 ---     parsed     if its loops get records with their parsed fields (compile/parsed.lua): "reads",
 ---                or "passes" if the records go on to later operators
+---     kept_fields  function(node, readers): the fields that it must keep of the changing rows of
+---                each input (compile/kept_fields.lua)
 ---     make_call  function(linker, node): makes the function that C calls with a whole batch
 ---                (script/whole_batch.h)
 ---     is_native  function(node, input): whether C does that without a loop, for all records of a

@@ -5,6 +5,7 @@ local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
 local graph = require "tidemill.compile.graph"
+local kept_fields = require "tidemill.compile.kept_fields"
 local ledgers = require "tidemill.compile.ledgers"
 local lineage = require "tidemill.compile.lineage"
 local migration = require "tidemill.api.migration"
@@ -39,7 +40,7 @@ local function describe_operators(plan, traced)
          state_name = node.stage and step_names.of_state(node),
          was = node.was, place = graph.place_of(node),
          role = operator.needed and role_of(node) or "unused", inputs = inputs,
-         aggregates = computed.of(node),
+         aggregates = computed.of(node) or kept_fields.show(node),
          content = plan.events[2] and plan.event_of[node] and traced:of_event(node),
       }
    end
@@ -149,6 +150,7 @@ local function describe_stage(plan, node)
    described.reads_changes = node.reads_changes
    local combine = not node.reads_changes and node.combine
    described.combine, described.has_seal = combine or "lua", combine == "lua" and not node.ranked
+   kept_fields.describe(plan, node, described.settings)
    describe_letters(described, node)
    described.settings.may_mean_history = node.may_mean_history
    describe_times(described, plan, node)

@@ -19,6 +19,7 @@ local fields = require "tidemill.compile.fields"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
 local joining = require "tidemill.api.joining"
+local kept_fields = require "tidemill.compile.kept_fields"
 local ledgers = require "tidemill.compile.ledgers"
 local lineage = require "tidemill.compile.lineage"
 local operators = require "tidemill.api.operators"
@@ -314,6 +315,7 @@ function M.make(job)
    mark_native(plan)
    mark_declared(job)
    ledgers.plan(plan)
+   kept_fields.plan(plan, readers)
    check_targets(plan)
    review_stages(plan)
    columns.check(plan)

@@ -3,6 +3,7 @@
 local codegen = require "tidemill.compile.codegen"
 local command_script = require "tidemill.tools.command_script"
 local graph = require "tidemill.compile.graph"
+local kept_fields = require "tidemill.compile.kept_fields"
 local launch_module = require "tidemill.tools.launch"
 local printing = require "tidemill.tools.printing"
 local units = require "tidemill.api.units"
@@ -89,6 +90,10 @@ local function print_changes(plan)
       print_line("ledger %d: what the rows of stage %d (%s) gave to stage %d (%s)", ledger.id,
          ledger.producer, plan.stages[ledger.producer].node.kind, ledger.reader,
          plan.stages[ledger.reader].node.kind)
+   end
+   for i, stage in ipairs(plan.stages) do
+      local kept = kept_fields.show(stage.node)
+      if kept then print_line("stage %d (%s) keeps the fields: %s", i, stage.node.kind, kept) end
    end
 end
 

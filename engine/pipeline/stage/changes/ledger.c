@@ -17,6 +17,9 @@
 #define SEEN_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 #define NO_GROUP       UINT32_MAX
 
+/* Which rows that keep their place are sent as CHANGE_REPEATED. */
+enum repeating { REPEAT_NONE, REPEAT_EQUAL, REPEAT_DIFFERENT };
+
 enum { SEEN_GIVEN, SEEN_FORGOTTEN }; /* inputs of `seen` */
 
 struct ledger {
@@ -26,6 +29,8 @@ struct ledger {
     struct ledger_note stored;
     struct ledger_note note;
     bool is_stale;
+    bool lacks_fields; /* ledger_lacks_fields */
+    bool restates; /* it is stale for no other reason, so unchanged rows have their old meaning */
     bool is_refreshed;     /* what the producer does not give in this epoch is withdrawn */
     uint64_t first_put_ms; /* the earliest end of the entries that this epoch has written */
 };
@@ -109,7 +114,7 @@ static int compare_rows(const struct entry_reader *old, const struct entry_reade
 }
 
 static int send_difference(struct ledgers *all, const struct ledger *l, struct slice key,
-                           const struct slice entries[2], bool repeats, struct error *e)
+                           const struct slice entries[2], enum repeating repeats, struct error *e)
 {
     struct entry_reader old = entry_first_row(entries[0]);
     struct entry_reader new = entry_first_row(entries[1]);
@@ -117,7 +122,9 @@ static int send_difference(struct ledgers *all, const struct ledger *l, struct s
     while (rc == 0 && !old.in.failed && old.row.size + new.row.size > 0) {
         int order = compare_rows(&old, &new);
         if (order == 0 && slice_equal(old.row, new.row)) {
-            rc = repeats ? send(all, l, key, &new, CHANGE_REPEATED, e) : 0;
+            rc = repeats == REPEAT_EQUAL ? send(all, l, key, &new, CHANGE_REPEATED, e) : 0;
+        } else if (order == 0 && repeats == REPEAT_DIFFERENT) {
+            rc = send(all, l, key, &new, CHANGE_REPEATED, e);
         } else {
             rc = order <= 0 ? send(all, l, key, &old, CHANGE_WITHDRAWN, e) : 0;
             rc = rc == 0 && order >= 0 ? send(all, l, key, &new, CHANGE_ADDED, e) : rc;
@@ -157,7 +164,7 @@ static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, str
 {
     const struct slice entries[] = {entry, {"", 0}};
     write_entry(all, l, key, entry, entries[1]);
-    return send_difference(all, l, key, entries, false, e);
+    return send_difference(all, l, key, entries, REPEAT_NONE, e);
 }
 
 static int send_settled(struct ledgers *all, const struct ledger *l, struct slice key,
@@ -188,7 +195,7 @@ static int forget(struct ledgers *all, struct ledger *l, struct slice key, struc
     }
     const struct slice entries[] = {entry, last};
     write_entry(all, l, key, entry, (struct slice){"", 0});
-    int rc = send_difference(all, l, key, entries, false, e);
+    int rc = send_difference(all, l, key, entries, REPEAT_NONE, e);
     return rc == 0 ? send_settled(all, l, key, last, e) : rc;
 }
 
@@ -278,14 +285,24 @@ static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
     return !has_failed || all->bytes.size > 0;
 }
 
+static enum repeating repeating_of(const struct ledger *l, const struct row_id *id)
+{
+    if ((id->flags & MILL_ROW_AGAIN) != 0) {
+        return l->restates ? REPEAT_DIFFERENT : REPEAT_NONE;
+    }
+    return l->plan->wants_repeats ? REPEAT_EQUAL : REPEAT_NONE;
+}
+
 /* @param old  its entry; data NULL: it has none */
 static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *id,
                     struct slice key, struct slice old, struct error *e)
 {
     struct stage_chunk *c = all->c;
     buffer_clear(&all->bytes);
-    /* What a replaced version gave must go, even if a function fails for the new one. */
-    bool may_stand = (id->flags & MILL_ROW_AGAIN) != 0 || l->plan->keeps_failed;
+    /* What a replaced version gave must go, even if a function fails for the new one. So must a
+     * row in which later functions would miss a field. */
+    bool may_stand =
+        ((id->flags & MILL_ROW_AGAIN) != 0 && !l->lacks_fields) || l->plan->keeps_failed;
     if ((id->flags & MILL_ROW_GONE) == 0 &&
         (stage_chunk_is_lost(c, &c->h->chunk.groups[id->group]) ||
          (!collect(all, l, id->group) && may_stand))) {
@@ -297,7 +314,6 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
                                   "a changing row has become more than 16 MiB of rows", e);
     }
     struct slice new = {all->bytes.size == 0 ? "" : all->bytes.data, all->bytes.size};
-    bool repeats = l->plan->wants_repeats && (id->flags & MILL_ROW_AGAIN) == 0;
     const struct slice entries[] = {old.data == NULL ? (struct slice){"", 0} : old, new};
     if ((id->flags & LEDGER_ROW_FORGOTTEN) != 0) {
         bool is_given = (id->flags & MILL_ROW_GONE) == 0;
@@ -306,7 +322,7 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     if (!slice_equal(entries[0], new)) {
         write_entry(all, l, key, entries[0], new);
     }
-    return send_difference(all, l, key, entries, repeats, e);
+    return send_difference(all, l, key, entries, repeating_of(l, id), e);
 }
 
 static struct slice key_of(struct ledgers *all, const struct ledger *l, struct slice id)
@@ -334,7 +350,8 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
         uint32_t asked = 0;
         for (; at < list->count && count < all->lookup.wanted; at++) {
             const struct row_id *id = &list->items[at];
-            if (!l->is_refreshed && (id->flags & MILL_ROW_AGAIN) != 0) {
+            if (!l->is_refreshed &&
+                (id->flags & (MILL_ROW_AGAIN | LEDGER_ROW_RESTATED)) == MILL_ROW_AGAIN) {
                 continue;
             }
             taken[count++] = id;
@@ -667,8 +684,14 @@ static int open_ledger(struct ledgers *all, uint32_t index, const struct produce
     if (ledger_inherits(l->plan, &l->stored)) {
         l->note.hash = ledger_note_hash(l->plan);
     }
-    l->is_stale = ledger_is_stale(l->plan, &l->stored, of) ||
-                  (c->h->epoch.is_retry && l->stored.has_failures);
+    bool has_changed = ledger_has_changed(l->plan, &l->stored, of) ||
+                       (c->h->epoch.is_retry && l->stored.has_failures);
+    l->lacks_fields = ledger_lacks_fields(c->h->graph, l->plan, &l->stored);
+    l->restates = l->lacks_fields && !has_changed;
+    l->is_stale = l->lacks_fields || has_changed;
+    if (!l->lacks_fields || t->may_refresh) {
+        l->note.fields = ledger_fields(c->h->graph, l->plan);
+    }
     if (rc != 0 || !l->is_stale || !t->may_refresh) {
         return rc;
     }

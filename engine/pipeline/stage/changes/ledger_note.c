@@ -1,9 +1,17 @@
 #include "pipeline/stage/changes/ledger_note.h"
 
+#include <stdio.h>
+
 #include "pipeline/stage/types/state_values.h"
 
 #define PRODUCER_NOTE_BYTES 16
-#define LEDGER_NOTE_BYTES   49
+#define LEDGER_NOTE_BYTES   57
+#define WHOLE_NOTE_BYTES    49 /* without `fields` */
+
+static bool is_note_size(size_t size, size_t full)
+{
+    return size == full || (full == LEDGER_NOTE_BYTES && size == WHOLE_NOTE_BYTES);
+}
 
 /* Read a note of a known size. If the store lacks it, `bytes` are not changed. */
 static int read_note(struct store *s, struct slice key, char *bytes, size_t size, struct error *e)
@@ -13,10 +21,10 @@ static int read_note(struct store *s, struct slice key, char *bytes, size_t size
     if (rc != 0) {
         return rc == MILL_ENOENT ? 0 : rc;
     }
-    if (value.size != size) {
+    if (!is_note_size(value.size, size)) {
         return error_set(e, MILL_ECORRUPT, "a note of changing rows is damaged");
     }
-    memcpy(bytes, value.data, size);
+    memcpy(bytes, value.data, value.size);
     return 0;
 }
 
@@ -58,6 +66,7 @@ static struct ledger_note decode_note(const char bytes[LEDGER_NOTE_BYTES])
         .bytes = bytes_get_u64(bytes + 32),
         .settled_ms = bytes_get_u64(bytes + 40),
         .has_failures = bytes[48] != 0,
+        .fields = bytes_get_u64(bytes + WHOLE_NOTE_BYTES),
     };
 }
 
@@ -79,6 +88,7 @@ static void write_note(const struct ledger_note *n, char bytes[LEDGER_NOTE_BYTES
     bytes_put_u64(bytes + 32, n->bytes);
     bytes_put_u64(bytes + 40, n->settled_ms);
     bytes[48] = n->has_failures ? 1 : 0;
+    bytes_put_u64(bytes + WHOLE_NOTE_BYTES, n->fields);
 }
 
 bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b)
@@ -107,16 +117,18 @@ void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTE
     char bytes[LEDGER_NOTE_BYTES];
     write_note(n, bytes);
     store_batch_put(b, STORE_STATE, (struct slice){prefix, LEDGER_PREFIX_BYTES},
-                    (struct slice){bytes, sizeof bytes});
+                    (struct slice){bytes, n->fields != 0 ? sizeof bytes : WHOLE_NOTE_BYTES});
 }
 
 int ledger_note_put_stale(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
                           struct slice stored, struct error *e)
 {
-    if (stored.size != LEDGER_NOTE_BYTES) {
+    if (!is_note_size(stored.size, LEDGER_NOTE_BYTES)) {
         return error_set(e, MILL_EINVAL, "a note of changing rows is damaged");
     }
-    struct ledger_note n = decode_note(stored.data);
+    char bytes[LEDGER_NOTE_BYTES] = {0};
+    memcpy(bytes, stored.data, stored.size);
+    struct ledger_note n = decode_note(bytes);
     n.producer.edits = UINT64_MAX;
     ledger_note_put(b, prefix, &n);
     return 0;
@@ -152,11 +164,30 @@ bool ledger_inherits(const struct graph_ledger *l, const struct ledger_note *n)
            n->hash >> HASH_BITS != version_mark();
 }
 
-bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
-                     const struct producer_note *of)
+uint64_t ledger_fields(const struct graph *g, const struct graph_ledger *l)
+{
+    char name[sizeof "fields.255"];
+    (void)snprintf(name, sizeof name, "fields.%u", (unsigned)l->slot);
+    return settings_count_or_zero(&g->stages[l->reader].settings, name);
+}
+
+bool ledger_lacks_fields(const struct graph *g, const struct graph_ledger *l,
+                         const struct ledger_note *n)
+{
+    return n->fields != 0 && n->fields != ledger_fields(g, l);
+}
+
+bool ledger_has_changed(const struct graph_ledger *l, const struct ledger_note *n,
+                        const struct producer_note *of)
 {
     bool is_edited = !has_same_hash(l, n) && !ledger_inherits(l, n);
     return is_edited || n->producer.birth != of->birth || n->producer.edits != of->edits;
+}
+
+bool ledger_is_stale(const struct graph *g, const struct graph_ledger *l,
+                     const struct ledger_note *n, const struct producer_note *of)
+{
+    return ledger_has_changed(l, n, of) || ledger_lacks_fields(g, l, n);
 }
 
 /* A producer that has never run has nothing to give, unless it ran before it had a ledger. */
@@ -168,8 +199,8 @@ static bool has_rows(const struct stage_task *t, uint32_t shard)
            state_values_exist(at, 1u << shard);
 }
 
-static bool shard_wants_refresh(const struct graph_ledger *l, const struct stage_task *t,
-                                uint32_t shard)
+static bool shard_wants_refresh(const struct graph *g, const struct graph_ledger *l,
+                                const struct stage_task *t, uint32_t shard)
 {
     char prefix[LEDGER_PREFIX_BYTES];
     struct producer_note of;
@@ -180,7 +211,7 @@ static bool shard_wants_refresh(const struct graph_ledger *l, const struct stage
         return true; /* the stage meets the error again, and reports it */
     }
     return ledger_inherits(l, &n) ||
-           (ledger_is_stale(l, &n, &of) && (n.hash != 0 || has_rows(t, shard)));
+           (ledger_is_stale(g, l, &n, &of) && (n.hash != 0 || has_rows(t, shard)));
 }
 
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t)
@@ -190,7 +221,7 @@ bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t)
             continue;
         }
         FOR_EACH_SHARD (shard, ~t->ignored_shards) {
-            if (shard_wants_refresh(&g->ledgers[i], t, shard)) {
+            if (shard_wants_refresh(g, &g->ledgers[i], t, shard)) {
                 return true;
             }
         }

@@ -2,10 +2,11 @@
  * The notes of ledgers (ledger.h), by which a producer knows that it must give all its rows again.
  *
  *     producer, shard + 0x7b00           -> birth u64, edits u64
- *     reader, shard + 0x7a00, slot u8    -> struct ledger_note, as six u64 and a u8
+ *     reader, shard + 0x7a00, slot u8    -> struct ledger_note, as six u64, a u8, [fields u64]
  *
  * A ledger is stale if it is new, if the functions before it have changed, or if its producer's
  * state is another one or was edited. A retry of dead letters makes those stale that had failures.
+ * A ledger is stale too if its rows were narrowed to other fields than its reader keeps now.
  *
  * @thread any
  */
@@ -32,6 +33,7 @@ struct ledger_note {
     uint64_t bytes;
     uint64_t settled_ms; /**< no entry has a window that ends by this time */
     bool has_failures;   /**< since the last refresh */
+    uint64_t fields;     /**< ledger_fields, which all its rows have; 0: they are whole */
 };
 
 /** Write the key of a ledger's note, with which the keys of its entries begin. */
@@ -60,8 +62,17 @@ uint64_t ledger_note_hash(const struct graph_ledger *l);
 bool ledger_inherits(const struct graph_ledger *l, const struct ledger_note *n);
 
 bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b);
-bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
-                     const struct producer_note *of);
+/** Return the hash of the fields that the reader keeps of a ledger's rows; 0: it keeps all. */
+uint64_t ledger_fields(const struct graph *g, const struct graph_ledger *l);
+/** Whether the stored rows may lack a field that the reader keeps. */
+bool ledger_lacks_fields(const struct graph *g, const struct graph_ledger *l,
+                         const struct ledger_note *n);
+/** Whether the functions, or the producer's state, are not those of the note. */
+bool ledger_has_changed(const struct graph_ledger *l, const struct ledger_note *n,
+                        const struct producer_note *of);
+/** Whether one of these two holds. */
+bool ledger_is_stale(const struct graph *g, const struct graph_ledger *l,
+                     const struct ledger_note *n, const struct producer_note *of);
 /** Whether a ledger of the task's stage is stale or inherits in a shard that is not ignored, or
  * cannot be read. */
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t);

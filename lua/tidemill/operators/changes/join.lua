@@ -4,6 +4,7 @@ local changes = require "tidemill.operators.changes.changes"
 local editions = require "tidemill.api.editions"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
+local narrowing = require "tidemill.operators.changes.narrowing"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.operators.changes.rows"
 local step_names = require "tidemill.api.step_names"
@@ -219,10 +220,12 @@ function M.gather(w, node, _, input)
       key = w.key, id = rows.ID, in_window = node.by_window, has_window = not node.by_window,
       tag = is_event and EVENTS or (events or input == 1) and RIGHT or LEFT,
       time = (is_event or not events) and rows.time_of(w, node) or nil,
+      need = node.kept_fields and node.kept_fields[input + 1],
    })
 end
 
 M.gives_changes = true
+M.kept_fields = narrowing.kept_fields
 M.lineage = traced.of_join
 
 local HEAD = {

@@ -73,6 +73,14 @@ function M.of(node)
    return { { stored_name = "value", kind = kind, fn = kind ~= "fold" and node.fn or nil } }
 end
 
+--- Whether an aggregate takes a row's value itself, and not only what its function returns.
+---@param part table
+---@return boolean
+function M.takes_value(part)
+   return not part.fn and part.kind ~= "count"
+      or (KINDS[part.kind].items or ""):find("%f[%w]v%f[%W]") ~= nil
+end
+
 --- Whether the results of a node depend on the times of rows.
 ---@param node table
 ---@return boolean

@@ -1,10 +1,14 @@
 --- What the stages of changing rows share: how a loop gives them a row
 --- (engine/pipeline/flow/change.h), and how the loops after them begin.
 local abi = require "tidemill.abi"
+local needs = require "tidemill.values.needs"
 local values = require "tidemill.values.values"
 
 local C = abi.C
 local error = error
+
+abi.ffi.cdef [[void mill_narrow(struct buffer *into, const struct buffer *value, const char *need,
+   size_t size, struct buffer *scratch);]]
 
 local M = {}
 
@@ -40,6 +44,7 @@ end
 local function make_writer(linker)
    local key, value, give = linker.key, linker.value, M.giver(linker)
    local row, suffix, own_key = M.new_buffer(), M.new_buffer(), M.new_buffer(KEY_BYTES_MAX)
+   local whole, scratch = M.new_buffer(), M.new_buffer()
    local write_key, pack = values.key, values.pack
    local writer = {}
    function writer.begin(k, start_ms, end_ms)
@@ -49,10 +54,16 @@ local function make_writer(linker)
    end
    function writer.tag(text) C.mill_json_raw(suffix, text, #text) end
    function writer.number(n) C.mill_change_number(suffix, "", 0, n) end
-   function writer.version(v, time, start_ms, end_ms, is_filled, k)
+   function writer.version(v, time, start_ms, end_ms, is_filled, k, need)
       if k ~= nil then write_key(own_key, k) end
       C.mill_change_version(value, time, start_ms, end_ms, is_filled, k ~= nil and own_key or nil)
-      pack(value, v)
+      if need then
+         C.mill_buffer_clear(whole)
+         pack(whole, v)
+         C.mill_narrow(value, whole, need, #need, scratch)
+      else
+         pack(value, v)
+      end
    end
    function writer.give(id, origin)
       C.mill_change_item(row, suffix, id, value)
@@ -78,14 +89,17 @@ local function is_filled(w) return w.window and w.may_fill and w:is_filled() or 
 ---@param node table the stage's
 ---@param row table code: key, that of its group, and perhaps order, a number to sort by; value,
 ---   time, is_filled and own_key of its version. Also: tag; id, enum mill_item_id; in_window,
----   whether its group is that of its window; has_window, whether its version has the window
+---   whether its group is that of its window; has_window, whether its version has the window;
+---   need, what is kept of its value
 function M.write(w, node, row)
    local writer = w:made("rows" .. node.id, node, make_writer, "writer")
    w:add("%s.begin(%s, %s)", writer, row.key, M.window_of(w, row.in_window))
    if row.tag then w:add("%s.tag(%q)", writer, row.tag) end
    if row.order then w:add("%s.number(%s)", writer, row.order) end
-   w:add("%s.version(%s, %s, %s, %s, %s)", writer, row.value or w.value, row.time or 0,
-      M.window_of(w, row.has_window), row.is_filled or is_filled(w), row.own_key or "nil")
+   local need = needs.encode(row.need or true)
+   w:add("%s.version(%s, %s, %s, %s, %s%s)", writer, row.value or w.value, row.time or 0,
+      M.window_of(w, row.has_window), row.is_filled or is_filled(w), row.own_key or "nil",
+      need == "" and "" or ", " .. w:constant("need" .. node.id, need))
    w:add("%s.give(%d, %s)", writer, row.id, w.origin)
 end
 

@@ -1,0 +1,62 @@
+--- Lets the stages that store changing rows keep only some of their fields. Such a stage's node
+--- gets `kept_fields`: a need (values/needs.lua) for each input.
+local captured = require "tidemill.compile.captured"
+local computed = require "tidemill.compile.computed"
+local needs = require "tidemill.values.needs"
+local stages = require "tidemill.api.stages"
+local summary = require "tidemill.analysis.summary"
+
+local M = {}
+
+--- Whether no function of a job changes a variable. The analysis relies on their present values.
+---@param plan table
+---@return boolean
+local function has_fixed_variables(plan)
+   for _, operator in ipairs(plan.operators) do
+      for _, f in ipairs(operator.needed and captured.functions_of(operator.node) or {}) do
+         local known = summary.of(f)
+         if known:is_of_script() and not known:need(1, true) and not known:only_reads() then
+            return false
+         end
+      end
+   end
+   return true
+end
+
+--- Ask each stage, the last one first. In a cluster, a new function would run before the refresh
+--- has brought the fields that it reads.
+---@param plan table
+---@param readers table of graph.lua
+function M.plan(plan, readers)
+   local is_sure
+   for i = #plan.stages, 1, -1 do
+      local node = plan.stages[i].node
+      local find = not plan.cluster and summary.may_optimize(node) and stages.of(node).kept_fields
+      local kept = find and find(node, readers)
+      if kept and is_sure == nil then is_sure = has_fixed_variables(plan) end
+      node.kept_fields = is_sure and kept or nil
+   end
+end
+
+--- Add the hash of the fields of each of a stage's ledgers to its settings (ledger_note.h).
+---@param plan table
+---@param node table
+---@param settings table
+function M.describe(plan, node, settings)
+   for _, ledger in ipairs(node.kept_fields and plan.ledgers or {}) do
+      local need = ledger.reader ~= plan.stage_of[node] or node.kept_fields[ledger.input + 1]
+      if need ~= true then
+         settings["fields." .. ledger.slot] = math.max(1, computed.hash { needs.encode(need) })
+      end
+   end
+end
+
+--- What a stage keeps, for people.
+---@param node table
+---@return string? text nil: it keeps whole rows
+function M.show(node)
+   local kept = node.kept_fields
+   return kept and ("left %s, right %s"):format(needs.show(kept[1]), needs.show(kept[2]))
+end
+
+return M

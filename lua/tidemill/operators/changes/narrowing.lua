@@ -1,0 +1,67 @@
+--- Decides which fields a join of changing rows keeps of each side: those that later steps need.
+--- docs/internals/changes.md has the conditions and their reasons.
+local inputs = require "tidemill.api.inputs"
+local needs = require "tidemill.values.needs"
+local step_needs = require "tidemill.operators.changes.step_needs"
+
+local M = {}
+
+local SIDES = { "left", "right" }
+
+--- Whether a node's rows stay until they are withdrawn, and may come in any batch.
+---@param node table
+---@return boolean
+local function has_lasting_rows(node)
+   local changes = node.changes
+   return changes ~= nil and not (changes.expire_in or node.windowed or node.every)
+end
+
+--- Whether a refresh gives all rows of a node again, and as they were.
+---@param node table
+---@return boolean
+local function can_repeat(node)
+   if not has_lasting_rows(node) then return false end
+   if node.stage then return node.is_table or node.stage == "changing_join" end
+   for _, input in ipairs(inputs.of(node)) do
+      if not can_repeat(input) then return false end
+   end
+   return step_needs.of_operator(node, true) ~= nil
+end
+
+--- What the readers of a node need of its values.
+---@param node table
+---@param readers table of compile/graph.lua
+---@return tidemill.Need? need nil: one of them may notice any new version of a row
+local function need_after(node, readers)
+   local all = {} ---@type tidemill.Need
+   for _, reader in ipairs(readers[node]) do
+      local step, need = reader.node, nil
+      if step.stage == "changing_join" then
+         need = step.kept_fields and step.kept_fields[reader.input + 1] or true
+      elseif step.stage then
+         need = step_needs.of_stage(step)
+      elseif step.changes then
+         local after = need_after(step, readers)
+         need = after and step_needs.of_operator(step, after)
+      end
+      if not need then return nil end
+      all = needs.unite(all, need)
+   end
+   return all
+end
+
+--- What a join must keep. The joins after it have their `kept_fields` already.
+---@param node table
+---@param readers table of compile/graph.lua
+---@return tidemill.Need[]? kept by input; nil: all of both
+function M.kept_fields(node, readers)
+   local pair = has_lasting_rows(node) and need_after(node, readers) or true
+   local kept = {}
+   for i, name in ipairs(SIDES) do
+      local need = needs.of_field(pair, name)
+      kept[i] = needs.encode(need) == "" or not can_repeat(node.inputs[i]) or need
+   end
+   return (kept[1] ~= true or kept[2] ~= true) and kept or nil
+end
+
+return M
