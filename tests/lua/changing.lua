@@ -17,6 +17,15 @@ function M.node(text) return half.last_node(HEAD .. text) end
 --- The plan of a script, which must have an output.
 function M.plan(text) return half.plan(HEAD .. text) end
 
+--- The fields that the first join of a script keeps, which ends in a stream; or "whole".
+function M.kept_fields(text)
+   for _, stage in ipairs(M.plan(text .. ":to_stdout()").stages) do
+      if stage.node.stage == "changing_join" then
+         return require("tidemill.compile.kept_fields").show(stage.node) or "whole"
+      end
+   end
+end
+
 --- The warnings of a script, in one text.
 function M.notes(text) return table.concat(M.node(text).job.notes, "\n") end
 

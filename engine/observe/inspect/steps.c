@@ -109,6 +109,34 @@ static void pack_holders(const struct graph *g, struct buffer *into)
     pack_array_from(into, begin);
 }
 
+static bool drops_fields(const struct graph_stage *s)
+{
+    return settings_flag(&s->settings, "drops_fields");
+}
+
+static uint32_t count_narrowed(const struct graph *g)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        count += drops_fields(&g->stages[i]);
+    }
+    return count;
+}
+
+/* Append the operators whose rows lack fields. compile/kept_fields.lua writes their text. */
+static void pack_narrowed(const struct graph *g, struct buffer *into)
+{
+    pack_name(into, "kept_fields");
+    pack_array(into, count_narrowed(g));
+    for (const struct graph_stage *s = g->stages; s < g->stages + g->stage_count; s++) {
+        if (drops_fields(s)) {
+            pack_map(into, 2);
+            pack_text(into, "step", graph_json_label(&g->operators[s->operator_id]));
+            pack_text(into, "fields", g->operators[s->operator_id].aggregates);
+        }
+    }
+}
+
 static void inspect_steps(void *context, const struct driver *d)
 {
     struct inspection *x = context;
@@ -117,7 +145,11 @@ static void inspect_steps(void *context, const struct driver *d)
         buffer_init(&x->steps[i].rows, LIMIT_CONTROL_ANSWER_BYTES);
     }
     capture_rows(&d->commit, take_rows, x);
-    pack_map(&x->answer, 4u + (x->runner->cluster != NULL));
+    bool has_narrowed = count_narrowed(g) > 0;
+    pack_map(&x->answer, 4u + (x->runner->cluster != NULL) + has_narrowed);
+    if (has_narrowed) {
+        pack_narrowed(g, &x->answer);
+    }
     if (x->runner->cluster != NULL) {
         pack_flag(&x->answer, "in_cluster", true);
     }

@@ -61,6 +61,9 @@ static bool narrow_object(struct buffer *into, struct slice text, struct needed_
         if (need.data == NULL) {
             continue;
         }
+        if (slice_is(m.value, "null")) {
+            return false;
+        }
         if (into->size > start) {
             (void)!buffer_append_byte(into, ',');
         }
@@ -107,6 +110,9 @@ static bool narrow_map(struct buffer *into, struct slice map, struct needed_fiel
         }
         struct slice need = need_of_member(&f, (struct slice){name.ptr, name.len});
         if (need.data != NULL) {
+            if (cell_of_scalar(value).kind == MILL_EMPTY) {
+                return false;
+            }
             (void)!buffer_append(into, packed_name.data, packed_name.size);
             narrow_packed(into, value, need, scratch);
             kept++;

@@ -9,7 +9,8 @@
  *
  * Kept members have their bytes and their order, duplicates too. A value of another form stays
  * whole. So does an object with a name that is escaped or no string. And so does one that lacks a
- * needed field: that name may be misspelt, and messages then suggest the right one.
+ * needed field, or has a null there. Most failures have that cause, and their dead letters should
+ * show the row, and suggest the right name for a misspelt one.
  *
  * Pure. @thread any
  */

@@ -43,6 +43,7 @@ end
 ---@param node table
 ---@param settings table
 function M.describe(plan, node, settings)
+   settings.drops_fields = node.kept_fields and true
    for _, ledger in ipairs(node.kept_fields and plan.ledgers or {}) do
       local need = ledger.reader ~= plan.stage_of[node] or node.kept_fields[ledger.input + 1]
       if need ~= true then

@@ -52,6 +52,7 @@ function variants.capture(plan, segment, operator_id)
    local input = segment.input
    if input.kind == "groups" and (input.head.next_group or input.head.reads_group) then return end
    local _, first = look_back(plan, segment)
+   if first.node and first.node.kept_fields then return end -- the next script may read others
    local is_shared = input.kind == "tee" and segment.is_last_reader
    local is_spoiled = is_shared and (#segment.operators > 0 or first.head.may_repeat)
       and spoils_tables(segment, operator_id)

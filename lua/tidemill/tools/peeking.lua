@@ -51,6 +51,9 @@ local function print_steps(answer, is_trace)
       printing.line(operator .. " holds records until the watermark has passed them, so its rows "
          .. "may be those of other records")
    end
+   for _, kept in ipairs(answer.kept_fields or {}) do
+      printing.line(kept.step .. " keeps only the fields that later steps read: " .. kept.fields)
+   end
    for _, e in ipairs(answer.errors) do
       if e.kind == "late" and answer.late_by then
          print_late(e, answer.late_by, is_trace)

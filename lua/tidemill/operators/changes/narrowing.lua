@@ -40,6 +40,8 @@ local function need_after(node, readers)
          need = step.kept_fields and step.kept_fields[reader.input + 1] or true
       elseif step.stage then
          need = step_needs.of_stage(step)
+      elseif step.is_step then
+         need = {} -- peek and trace must not wait for a refresh
       elseif step.changes then
          local after = need_after(step, readers)
          need = after and step_needs.of_operator(step, after)
