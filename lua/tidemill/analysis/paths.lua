@@ -13,7 +13,7 @@ local M = {}
 local STEPS_MAX = 20000
 local DEPTH_MAX = 100 -- a loop such as `e = e.next` has no end
 
-local ONLY_TESTS = set_of "MOV ISTC ISFC IST ISF ISEQP ISNEP NOT"
+local NEEDS_NO_PART = set_of "MOV ISTC ISFC IST ISF ISEQP ISNEP NOT TSETS"
 
 ---@class tidemill.Tracing
 ---@field code tidemill.Repeatable
@@ -68,6 +68,23 @@ function Tracing:picked(call)
    return need
 end
 
+--- Note what an instruction needs, whatever becomes of its own value.
+---@param ins tidemill.Instruction
+---@param result tidemill.Need of the function's results
+---@param has_key boolean?
+function Tracing:use(ins, result, has_key)
+   local first = has_key or result
+   if ins.op:find("^CALL") then
+      self:call(ins, bytecode.returns(ins) and first or {})
+   elseif bytecode.returns(ins) then
+      for i in ipairs(ins.reads) do self:want(ins, i, i == 1 and first or result) end
+   elseif ins.op == "TGETS" then
+      self:want(ins, 1, { [ins.constant] = {} })
+   elseif not NEEDS_NO_PART[ins.op] then
+      for i in ipairs(ins.reads) do self:want(ins, i, true) end
+   end
+end
+
 ---@param code tidemill.Repeatable
 ---@param result tidemill.Need
 ---@param has_key boolean?
@@ -76,17 +93,7 @@ end
 local function trace(code, result, has_key, work)
    local self = setmetatable({ code = code, found = {}, work = work }, Tracing)
    work.left = work.left - 1
-   for _, ins in ipairs(work.left >= 0 and code.list or {}) do
-      if ins.op:find("^CALL") then
-         self:call(ins, bytecode.returns(ins) and (has_key or result) or {})
-      elseif bytecode.returns(ins) then
-         for i in ipairs(ins.reads) do self:want(ins, i, i == 1 and has_key or result) end
-      elseif ins.op == "TGETS" then
-         self:want(ins, 1, { [ins.constant] = {} })
-      elseif ins.op ~= "TSETS" and not ONLY_TESTS[ins.op] then
-         for i in ipairs(ins.reads) do self:want(ins, i, true) end
-      end
-   end
+   for _, ins in ipairs(work.left >= 0 and code.list or {}) do self:use(ins, result, has_key) end
    return self.found
 end
 

@@ -61,10 +61,10 @@ local function follow(found, loader, value)
    if is_data(value) then return true end
    for _, reader in ipairs(arguments.readers(found.list, loader)) do
       local ins = reader.ins
-      local is_sure = reader.operand == 1 and only_origin(found.list, ins) == loader
-      if is_sure and ins.op:find("^CALL") and type(value) == "function" then
+      local kind = reader.operand == 1 and only_origin(found.list, ins) == loader and type(value)
+      if kind == "function" and ins.op:find("^CALL") then
          found.callees[ins] = value
-      elseif is_sure and ins.op == "TGETS" and type(value) == "table" then
+      elseif kind == "table" and ins.op == "TGETS" then
          local member = rawget(value, ins.constant)
          if type(member) == "nil" or not follow(found, ins, member) then return false end
       elseif ins.op ~= "MOV" then
@@ -90,11 +90,14 @@ local function is_allowed(f, found, ins)
    return not REFUSED[ins.op]
 end
 
---- The only methods that data has are those of strings and of exact numbers.
+--- Whether a call goes to a repeatable function of the library. The only methods that data has are
+--- those of strings and of exact numbers.
 ---@param list tidemill.Instruction[]
 ---@param call tidemill.Instruction
+---@param callee function?
 ---@return boolean
-local function calls_method(list, call)
+local function calls_library(list, call, callee)
+   if callee then return library.is_repeatable(callee) end
    local get = only_origin(list, call)
    if not (get and bytecode.gets_method(list, get)) then return false end
    local method = ("")[get.constant]
@@ -118,9 +121,7 @@ local function prove(f, work)
       if library.is_of_script(callee) then
          found.helpers[ins] = prove(callee, work)
          if not found.helpers[ins] then return nil end
-      elseif callee then
-         if not library.is_repeatable(callee) then return nil end
-      elseif ins.op:find("^CALL") and not calls_method(found.list, ins) then
+      elseif ins.op:find("^CALL") and not calls_library(found.list, ins, callee) then
          return nil
       end
    end

@@ -3,7 +3,7 @@
 --- `{ [2] = need }` stands for a list of a key and such a value. Needs are never changed.
 local M = {}
 
----@alias tidemill.Need true|table<string|integer, tidemill.Need>
+---@alias tidemill.Need boolean|table
 
 -- Of engine/pipeline/data/narrow.h.
 local FIELDS_MAX, NAME_BYTES_MAX, BYTES_MAX, DEPTH_MAX, SECOND = 63, 255, 65535, 32, "\255"
@@ -14,6 +14,8 @@ local FIELDS_MAX, NAME_BYTES_MAX, BYTES_MAX, DEPTH_MAX, SECOND = 63, 255, 65535,
 ---@return tidemill.Need
 function M.unite(a, b)
    if a == true or b == true then return true end
+   ---@cast a table?
+   ---@cast b table?
    if not (a and next(a)) then return b or {} end
    if not (b and next(b)) then return a end
    if (a[2] == nil) ~= (b[2] == nil) then return true end
@@ -29,7 +31,7 @@ end
 ---@return tidemill.Need
 function M.of_field(need, name) return need == true or need[name] or {} end
 
----@param need table
+---@param need any a table
 ---@return string[]
 local function names_of(need)
    local names = {}

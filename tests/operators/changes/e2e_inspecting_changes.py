@@ -73,8 +73,8 @@ def test_state_shows_rows_sides_and_results(place):
     check_equal(len(states(job, "orders")), 303, "rows")
     check_equal(states(job, "totals"), table(place), "results")
     pairs = states(job, "pairs")
-    check_equal(pairs[1], {"left": {"count": 1, "values": [{"id": 4, "customer": 1, "cents": 7}]},
-                           "right": {"count": 1, "values": [{"id": 1, "country": "de"}]}}, "sides")
+    check_equal(pairs[1], {"left": {"count": 1, "values": [{"cents": 7}]},
+                           "right": {"count": 1, "values": [{"country": "de"}]}}, "sides")
     check_equal((pairs[2]["left"]["count"], len(pairs[2]["left"]["values"])), (302, 10), "hot key")
     job.ask("state").exits(2).says("key: orders, customers, pairs, totals\n")
 

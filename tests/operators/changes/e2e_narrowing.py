@@ -129,7 +129,8 @@ JOINS = [
     ('orders:map_keys("by"):full_outer_join(users)', "v.left", "v.right"),
     ('orders:map_values(o -> mill.copy(o)):map_keys("by"):join(users)', "v.left", "v.right"),
     ('orders:left_outer_join(users, { on = "by", as = "u" })', "v", "v.u"),
-    ('orders:join(users, { on = "by", as = "a" }):named("j"):join(users, { on = "order", as = "u" })', "v.a", "v.u"),
+    ('orders:join(users, { on = "by", as = "a" }):named("j"):join(users, { on = "order", as = "u" })',
+     "v.a", "v.u"),
     ('orders:where_not_in(users, "by")', "v", "v"),
 ]
 READS = ["R and 1", "R and R.a", "R and R.b", "R and R.n and R.n.a", "R and R.n and R.n.b", "R",
