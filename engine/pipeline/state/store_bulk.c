@@ -92,6 +92,9 @@ int store_bulk_write_file(struct store_bulk *bulk, struct rocksdb_store *s, enum
     }
     rocksdb_options_t *options =
         bulk->has_whole_filter ? store_catch_up_options(s->cache) : families[f].options(s->cache);
+    if (bulk->is_compressed) { /* a file writer takes this compression before any other */
+        rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
+    }
     rocksdb_sstfilewriter_t *writer = store_ingest_writer(options);
     char *text = NULL;
     rocksdb_sstfilewriter_open(writer, path, &text);

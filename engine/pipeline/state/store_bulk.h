@@ -34,6 +34,7 @@ struct store_bulk {
     size_t rest_bytes;     /**< of the batch, for the log */
     bool is_state_recent;  /**< STATE goes to neither a file nor the log: recent/recent.h */
     bool has_whole_filter; /**< its one file is written with store_catch_up_options */
+    bool is_compressed;    /**< its files are */
 };
 
 static inline bool store_bulk_is_all(const struct store_bulk *bulk)

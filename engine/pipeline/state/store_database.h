@@ -71,3 +71,11 @@ static inline int store_result_of_write(const struct rocksdb_store *s, char *tex
 {
     return text == NULL ? 0 : store_status_fail(s->path, store_status_of_write(text), text, e);
 }
+
+/** Returns the size of a family's tables. */
+static inline uint64_t store_table_bytes(const struct rocksdb_store *s, enum store_family f)
+{
+    uint64_t bytes = 0;
+    (void)rocksdb_property_int_cf(s->db, store_handle(s, f), "rocksdb.live-sst-files-size", &bytes);
+    return bytes;
+}

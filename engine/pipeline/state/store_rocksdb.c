@@ -159,12 +159,13 @@ struct writing {
     const struct store_batch *batch; /* NULL: the changes are only in a bulk file of STATE */
     struct store_bulk bulk;
     struct sorted_changes recent; /* with bulk.is_state_recent */
+    bool removes_fragments;
 };
 
 static void add_change(void *context, enum store_change change, enum store_family f,
                        struct slice key, struct slice value)
 {
-    const struct writing *w = context;
+    struct writing *w = context;
     struct rocksdb_store *s = w->store;
     bool is_in_file = w->bulk.numbers[f] != 0 && !(f == STORE_PARTS && change == STORE_REMOVE);
     if (is_in_file || (f == STORE_STATE && w->bulk.is_state_recent)) {
@@ -179,6 +180,7 @@ static void add_change(void *context, enum store_change change, enum store_famil
         rocksdb_writebatch_delete_cf(s->batch, handle, key.data, key.size);
         break;
     case STORE_REMOVE_RANGE:
+        w->removes_fragments = w->removes_fragments || f == STORE_REDO;
         rocksdb_writebatch_delete_range_cf(s->batch, handle, key.data, key.size, value.data,
                                            value.size);
         break;
@@ -288,6 +290,19 @@ static int fail_when_told(struct error *e)
     return rc == MILL_EIO ? error_set(e, MILL_ESYNC, "failpoint commit_write: EIO") : rc;
 }
 
+/* RocksDB would keep the files of removed fragments until further ones come. A compaction that
+ * fails is reported by the next write. */
+static void free_fragments(struct rocksdb_store *s)
+{
+    if (s->has_tiers && store_table_bytes(s, STORE_REDO) > STORE_STEP_BYTES) {
+        rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
+        rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
+        rocksdb_compact_range_cf_opt(s->db, store_handle(s, STORE_REDO), options, NULL, 0,
+                                     CHANGE_LOG_PREFIX, CHANGE_LOG_PREFIX_BYTES);
+        rocksdb_compactoptions_destroy(options);
+    }
+}
+
 static int rocksdb_store_write(struct store *base, const struct store_batch *b, bool sync,
                                struct error *e)
 {
@@ -300,6 +315,9 @@ static int rocksdb_store_write(struct store *base, const struct store_batch *b, 
     rc = rc == 0 ? store_bulk_write(&w.bulk, w.store, b, is_recent, e) : rc;
     rc = rc == 0 ? write_batch(&w, e) : rc;
     sorted_changes_deinit(&w.recent);
+    if (rc == 0 && w.removes_fragments) {
+        free_fragments(w.store);
+    }
     return rc;
 }
 
@@ -311,7 +329,9 @@ static int rocksdb_store_write_sorted(struct store *base, const struct store_sor
     if (!s->has_tiers || !store_bulk_is_worth_a_file(s, STORE_STATE, changes->bytes)) {
         return 0;
     }
-    struct writing w = {.store = s};
+    /* A file that is most of the state will not be merged for long. */
+    struct writing w = {.store = s,
+                        .bulk.is_compressed = changes->bytes > store_table_bytes(s, STORE_STATE)};
     int rc = store_bulk_write_file(&w.bulk, s, STORE_STATE, changes->next, changes->context, e);
     if (rc != 0) {
         store_bulk_remove(&w.bulk, s);

@@ -99,9 +99,7 @@ void recent_note_found(struct recent *r, size_t bytes)
 /* Tell the allowance of a batch. @return how large it may be, to become a recent change */
 static size_t weigh_batch(struct rocksdb_store *s, size_t bytes)
 {
-    uint64_t table_bytes = UINT64_MAX;
-    (void)rocksdb_property_int_cf(s->db, store_handle(s, STORE_STATE),
-                                  "rocksdb.live-sst-files-size", &table_bytes);
+    uint64_t table_bytes = store_table_bytes(s, STORE_STATE);
     LOCKED(&s->recent->lock);
     allowance_note_write(&s->recent->allowance, bytes, table_bytes);
     return allowance_is_large(&s->recent->allowance) ? 2 * BATCH_BYTES_MAX : BATCH_BYTES_MAX;

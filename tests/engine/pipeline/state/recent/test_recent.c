@@ -500,6 +500,25 @@ static void a_large_batch_stays_recent_if_that_spares_the_tables(void **state)
     assert_same(x->store, x->model, none, none);
 }
 
+static void removed_fragments_leave_the_disk_and_the_log_stays(void **state)
+{
+    struct fixture *x = *state;
+    const struct rocksdb_store *s = (struct rocksdb_store *)x->store;
+    OWNED_BATCH *b = store_batch_create();
+    OWNED char *value = memory_zero(1, MIB);
+    write_large(x, 1, 10);
+    for (char i = 1; i <= 30; i++) {
+        store_batch_put(b, STORE_REDO, (struct slice){&i, 1}, (struct slice){value, MIB});
+        assert_int_equal(store_write(x->store, b, true, NULL), 0);
+        store_batch_clear(b);
+    }
+    store_batch_remove_range(b, STORE_REDO, slice_of("\1"), slice_of("z"));
+    assert_int_equal(store_write(x->store, b, true, NULL), 0);
+    assert_int_equal(store_table_bytes(s, STORE_REDO) < MIB, s->has_tiers);
+    assert_int_equal(open_again(x), 0);
+    assert_large(x->store, 1, 10);
+}
+
 static void recent_changes_take_their_last_memory_from_the_cache(void **state)
 {
     (void)state;
@@ -767,6 +786,7 @@ TEST_SUITE()
         TEST(deadlines_that_come_and_go_leave_nothing),
         TEST(a_walk_does_not_pass_what_was_removed_long_ago),
         TEST(the_pages_and_the_log_stay_within_their_limits),
+        TEST(removed_fragments_leave_the_disk_and_the_log_stays),
         TEST(recent_changes_take_their_last_memory_from_the_cache),
         TEST(pages_that_are_kept_do_what_memory_does),
         TEST(a_large_batch_stays_recent_if_that_spares_the_tables),
