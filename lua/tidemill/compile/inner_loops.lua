@@ -3,6 +3,9 @@
 --- Such a trace is no loop, and goes back to the interpreter without an exit. So no side trace
 --- leads from it to the next record, and the loop over the records stays interpreted. For a
 --- function that searches a short list, this would happen in every second or third run.
+---
+--- It also has a long loop recorded again without the loop optimization. That doubles the trace,
+--- which may then have more values than LuaJIT can spill, and would never be compiled.
 local jutil = require "jit.util"
 
 local jit = jit
@@ -10,8 +13,10 @@ local jit = jit
 local M = {}
 
 local TRIES_MAX = 16 -- of a function; some loops hardly ever go round twice
+local SPILL_OVERFLOW = 30 -- in traceerr of jit.vmdef
 
 local tries = setmetatable({}, { __mode = "k" })
+local is_long = setmetatable({}, { __mode = "k" }) -- by prototype
 local recorded = nil -- the prototype, not the closure, whose loop is being recorded
 local listener = nil
 
@@ -30,10 +35,14 @@ end
 ---@param trace integer
 ---@param f function?
 ---@param pc integer? where the trace starts; 0 at the beginning of a function
----@param parent integer? of a side trace
+---@param parent integer? of a side trace; the reason of an abort
 local function on_trace(event, trace, f, pc, parent, ...)
    local of_loop = recorded
    recorded = event == "start" and pc > 0 and not parent and jutil.funcinfo(f).proto or nil
+   if is_long[recorded] ~= is_long[of_loop] then
+      jit.opt.start(is_long[recorded] and "-loop" or "+loop")
+   end
+   if of_loop and event == "abort" and parent == SPILL_OVERFLOW then is_long[of_loop] = true end
    if event == "stop" and of_loop and drops(trace, of_loop) then return end
    if listener then listener(event, trace, f, pc, parent, ...) end
 end

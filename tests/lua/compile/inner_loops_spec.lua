@@ -46,3 +46,14 @@ it("a loop that always returns is given up, also if each call has a new closure"
    inner_loops.listen(nil)
    assert.is_true(starts < 60, starts)
 end)
+
+it("a loop with more values than LuaJIT can spill is compiled", function()
+   local steps = {}
+   for i = 1, 200 do steps[i] = ("x = x * t[%d] + 1"):format(i) end
+   local long = assert(loadstring(
+      "local t, x = ..., 0.5 for _ = 1, 5000 do " .. table.concat(steps, " ") .. " end return x"))
+   for i = 1, 200 do steps[i] = 0.5 end
+   inner_loops.watch()
+   assert.equal(2, long(steps))
+   assert.is_not.equal(nil, link_of(long))
+end)

@@ -40,6 +40,18 @@ local function has_fields(v) return views.is_view(v) or type(v) == "table" and v
 ---@return boolean
 local function is_there(v) return type(v) ~= "nil" and not rawequal(v, null) end
 
+--- Add a key's columns from the i-th on. With a loop, LuaJIT would give up the trace of the events.
+---@param key any[]
+---@param row table
+---@param names string[]
+---@param i integer
+---@return boolean whether the row has them
+local function add_columns(key, row, names, i)
+   if not names[i] then return true end
+   key[i] = row[names[i]]
+   return is_there(key[i]) and add_columns(key, row, names, i + 1)
+end
+
 --- Makes the function that reads a row's key. It returns nil if the row or a column is missing.
 ---@param names string[]
 ---@return fun(row: any): any
@@ -52,14 +64,12 @@ local function key_reader(names)
          if key ~= null then return key end
       end
    end
+   local second = names[2]
    return function(row)
       if not has_fields(row) then return nil end
-      local key = {}
-      for i = 1, #names do
-         key[i] = row[names[i]]
-         if key[i] == nil or key[i] == null then return nil end
-      end
-      return key
+      local key = { row[first], row[second] }
+      local is_whole = is_there(key[1]) and is_there(key[2]) and add_columns(key, row, names, 3)
+      return is_whole and key or nil
    end
 end
 
@@ -70,10 +80,10 @@ end
 ---@return boolean
 local function is_same_key(a, b, count)
    if count == 1 then return a == b end
-   for i = 1, count do
+   for i = 3, count do
       if a[i] ~= b[i] then return false end
    end
-   return true
+   return a[1] == b[1] and a[2] == b[2]
 end
 
 --- Whether a message is about no row: a tombstone with a schema, a heartbeat, the bounds of a
