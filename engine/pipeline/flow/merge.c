@@ -55,7 +55,7 @@ struct lane_list {
 static void add_lanes(struct merge *m, struct lane_list *lanes)
 {
     if (lanes->count > 0) {
-        m->cursors[m->cursor_count++] =
+        m->unread[m->cursor_count++] =
             (struct merge_cursor){.sorted = shuffle_sort(lanes->items, lanes->count)};
         lanes->count = 0;
     }
@@ -67,7 +67,7 @@ static void add_cursors(struct merge *m, const struct mill_shuffle *s, uint32_t 
     for (uint32_t run = 0; run < s->run_count; run++) {
         const uint64_t *offsets = s->runs[run].shard_offset;
         add_lanes(m, lanes);
-        struct merge_cursor *c = &m->cursors[m->cursor_count++];
+        struct merge_cursor *c = &m->unread[m->cursor_count++];
         *c = (struct merge_cursor){.in_file = true};
         run_reader_init(&c->reader, &s->spill, offsets[shard], offsets[shard + 1]);
     }
@@ -77,29 +77,17 @@ static void add_cursors(struct merge *m, const struct mill_shuffle *s, uint32_t 
     for (uint32_t i = 0; i < s->packed_count; i++) {
         if (s->packed[i].shard == shard) {
             add_lanes(m, lanes);
-            m->cursors[m->cursor_count++] = (struct merge_cursor){.packed = s->packed[i]};
+            m->unread[m->cursor_count++] = (struct merge_cursor){.packed = s->packed[i]};
             m->is_received = true;
         }
     }
 }
 
-int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t shuffle_count,
-               uint32_t shard, struct error *e)
+static int begin_cursors(struct merge *m, const struct merge_cursor *unread, struct error *e)
 {
-    *m = (struct merge){0};
-    check(shard < SHARD_COUNT);
-    uint32_t count = shuffle_count;
-    for (uint32_t i = 0; i < shuffle_count; i++) {
-        count += shuffles[i]->run_count + shuffles[i]->packed_count;
-    }
-    m->cursors = memory_alloc(count * sizeof *m->cursors);
-    m->heap = memory_alloc(count * sizeof *m->heap);
-    struct lane_list lanes = {memory_alloc(shuffle_count * sizeof(struct shuffle_lane *)), 0};
-    for (uint32_t i = 0; i < shuffle_count; i++) {
-        add_cursors(m, shuffles[i], shard, &lanes);
-    }
-    add_lanes(m, &lanes);
-    memory_free((void *)lanes.items);
+    m->cursors = memory_alloc(m->cursor_count * sizeof *m->cursors);
+    m->heap = memory_alloc(m->cursor_count * sizeof *m->heap);
+    memory_put(m->cursors, unread, m->cursor_count * sizeof *m->cursors);
     for (uint32_t i = 0; i < m->cursor_count; i++) {
         int rc = advance(&m->cursors[i], e);
         if (rc < 0) {
@@ -116,15 +104,43 @@ int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t s
     return 0;
 }
 
+int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t shuffle_count,
+               uint32_t shard, struct error *e)
+{
+    *m = (struct merge){0};
+    check(shard < SHARD_COUNT);
+    uint32_t count = shuffle_count;
+    for (uint32_t i = 0; i < shuffle_count; i++) {
+        count += shuffles[i]->run_count + shuffles[i]->packed_count;
+    }
+    m->unread = memory_alloc(count * sizeof *m->unread);
+    struct lane_list lanes = {memory_alloc(shuffle_count * sizeof(struct shuffle_lane *)), 0};
+    for (uint32_t i = 0; i < shuffle_count; i++) {
+        add_cursors(m, shuffles[i], shard, &lanes);
+    }
+    add_lanes(m, &lanes);
+    memory_free((void *)lanes.items);
+    return begin_cursors(m, m->unread, e);
+}
+
+int merge_open_again(struct merge *m, const struct merge *first, struct error *e)
+{
+    *m = (struct merge){.cursor_count = first->cursor_count, .is_received = first->is_received};
+    return begin_cursors(m, first->unread, e);
+}
+
 void merge_close(struct merge *m)
 {
     for (uint32_t i = 0; i < m->cursor_count; i++) {
-        memory_free(m->cursors[i].sorted.items);
+        if (m->unread != NULL) {
+            memory_free(m->unread[i].sorted.items);
+        }
         if (m->cursors[i].in_file) {
             run_reader_deinit(&m->cursors[i].reader);
         }
     }
     memory_free(m->cursors);
+    memory_free(m->unread);
     memory_free(m->heap);
     *m = (struct merge){0};
 }

@@ -27,6 +27,8 @@ struct merge_cursor {
 struct merge {
     struct merge_cursor *cursors; /**< of equal entries, that of the earlier cursor comes first */
     uint32_t cursor_count;
+    struct merge_cursor
+        *unread;    /**< the cursors as they were opened; NULL: the sorts are borrowed */
     uint32_t *heap; /**< indexes of cursors that have an entry */
     uint32_t heap_size;
     const struct shuffle_ref *next; /**< the unread entries, once only lanes are left */
@@ -39,6 +41,10 @@ struct merge {
  *  @return 0; MILL_EIO or MILL_ECORRUPT (nothing is left open) */
 int merge_open(struct merge *m, struct mill_shuffle *const *shuffles, uint32_t shuffle_count,
                uint32_t shard, struct error *e);
+/** Read the same entries without sorting them again. @param first  from merge_open; it must stay
+ * open
+ *  @return as merge_open */
+int merge_open_again(struct merge *m, const struct merge *first, struct error *e);
 void merge_close(struct merge *m);
 
 /** For merge_next: take the next entry from the heap. */

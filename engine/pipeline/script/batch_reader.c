@@ -75,6 +75,9 @@ void batch_close(struct mill_batch *b)
     while (b->readers != NULL) {
         mill_batch_close(b->readers);
     }
+    for (uint32_t i = 0; i < SHARD_COUNT; i++) {
+        merge_close(&b->sorted[i]);
+    }
     b->is_open = false;
 }
 
@@ -90,7 +93,12 @@ struct mill_rows *mill_batch_results(struct mill_batch *b)
 
 static int open_input(struct mill_batch_reader *r, struct mill_batch *b, uint32_t input)
 {
-    int rc = merge_open(&r->merge, b->shuffles, b->shuffle_count, input, &b->error);
+    check(input < SHARD_COUNT);
+    struct merge *sorted = &b->sorted[input];
+    int rc = sorted->cursors == NULL
+                 ? merge_open(sorted, b->shuffles, b->shuffle_count, input, &b->error)
+                 : 0;
+    rc = rc == 0 ? merge_open_again(&r->merge, sorted, &b->error) : rc;
     if (rc == 0) {
         batch_partition_begin(&r->own, &r->merge, &b->error);
         r->partition = &r->own;

@@ -39,8 +39,10 @@ void batch_partition_skip(struct batch_partition *p, struct error *e);
 
 struct mill_batch {
     bool is_open; /**< a function is running, and may read `shuffles` or `part` */
-    struct mill_shuffle *const *shuffles; /**< of all workers, sealed; shard i has input i */
+    struct mill_shuffle *const *shuffles; /**< of all workers; shard i has input i */
     uint32_t shuffle_count;
+    struct merge
+        sorted[SHARD_COUNT];      /**< by input, once it was opened: its readers borrow the sort */
     struct batch_partition *part; /**< if not NULL, only this run is read, and only once */
     uint64_t epoch;
     struct mill_batch_reader *readers; /**< the open readers */

@@ -61,7 +61,7 @@ struct stage_task {
     uint32_t stage;
     uint32_t shard;
     uint32_t ignored_shards; /**< a bit for each shard that functions over all shards skip */
-    struct mill_shuffle *const *shuffles; /**< of all workers, sealed */
+    struct mill_shuffle *const *shuffles; /**< of all workers */
     struct mill_top *const *tops;         /**< of all workers */
     uint32_t worker_count;
     int64_t clock_ms;        /**< C(n) of the epoch: timeouts run on it. It never jumps */

@@ -68,7 +68,6 @@ void mill_json_boolean(struct buffer *b, bool v)
     json_add_text(b, v ? "true" : "false");
 }
 
-/* Two digits at a time, because each division must wait for the previous division. */
 /* Returns a number below 10^8 as eight digits, the first in the lowest byte. Each step splits all
  * parts of the word at once. */
 static inline uint64_t eight_digits_of(uint64_t v)

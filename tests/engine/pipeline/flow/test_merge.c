@@ -287,6 +287,37 @@ static void keys_with_a_common_beginning_come_in_order(void **state)
 }
 
 /* What a join does: it reads a key's left records, then its right ones. */
+static void a_merge_can_be_read_again_without_a_sort(void **state)
+{
+    (void)state;
+    char *folder = folder_create();
+    struct mill_shuffle s;
+    struct mill_shuffle *all = &s;
+    struct merge first;
+    shuffle_init(&s, folder, 3000);
+    for (uint32_t i = 0; i < 100; i++) {
+        struct shuffle_entry entry = {
+            .key = "k", .key_size = 1, .order = 99 - i, .cell = {.kind = MILL_NUMBER}};
+        assert_int_equal(shuffle_add_entry(&s, &entry), 0);
+    }
+    assert_int_equal(merge_open(&first, &all, 1, 0, NULL), 0);
+    for (int round = 0; round < 2; round++) {
+        struct merge m;
+        const struct shuffle_entry *entry = NULL;
+        assert_int_equal(merge_open_again(&m, &first, NULL), 0);
+        assert_ptr_equal(m.cursors[s.run_count].sorted.items,
+                         first.cursors[s.run_count].sorted.items);
+        for (uint32_t i = 0; i < 100; i++) {
+            assert_int_equal(merge_next(&m, &entry, NULL), 1);
+            assert_int_equal(entry->order, i);
+        }
+        merge_close(&m);
+    }
+    merge_close(&first);
+    shuffle_deinit(&s);
+    folder_remove(folder);
+}
+
 static void records_of_two_inputs_come_one_input_after_the_other(void **state)
 {
     (void)state;
@@ -420,6 +451,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(everything_comes_out_as_one_stable_sort),
         cmocka_unit_test(keys_with_a_common_beginning_come_in_order),
+        cmocka_unit_test(a_merge_can_be_read_again_without_a_sort),
         cmocka_unit_test(records_of_two_inputs_come_one_input_after_the_other),
         cmocka_unit_test(shards_are_merged_by_several_threads_at_once),
         cmocka_unit_test(nothing_merges_to_nothing),
