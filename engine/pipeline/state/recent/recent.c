@@ -256,7 +256,6 @@ static void set_aside(struct recent *r, bool keeps_pages)
     pages_release(r->older);
     r->older = r->pages;
     r->pages = keeps_pages ? pages_share(r->older) : pages_create();
-    r->allowance.replaces = r->allowance.replaces && keeps_pages;
     r->has_kept = keeps_pages;
     r->work_bytes = 0;
     change_log_set_aside(&r->log);
