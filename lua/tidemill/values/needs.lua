@@ -8,6 +8,24 @@ local M = {}
 -- Of engine/pipeline/data/narrow.h.
 local FIELDS_MAX, NAME_BYTES_MAX, BYTES_MAX, DEPTH_MAX, SECOND = 63, 255, 65535, 32, "\255"
 
+local NAMES_MAX = 1000
+
+---@param need any
+---@param room integer
+---@return integer room what its names leave of it; negative if they are too many
+local function room_after(need, room)
+   for _, inner in next, need ~= true and need or {} do
+      if room < 0 then break end
+      room = room_after(inner, room - 1)
+   end
+   return room
+end
+
+--- A need, or the whole value if it has very many names. Each step may multiply them.
+---@param need tidemill.Need
+---@return tidemill.Need
+function M.bounded(need) return room_after(need, NAMES_MAX) < 0 or need end
+
 --- The smallest need that covers two others.
 ---@param a tidemill.Need?
 ---@param b tidemill.Need?

@@ -15,3 +15,10 @@ it("what C cannot take is whole", function()
    assert.equal("\1\1\0\0x", needs.encode { x = many })
    assert.equal("", needs.encode { [("x"):rep(256)] = true })
 end)
+
+it("a need whose names have multiplied is the whole value", function()
+   local need = { x = true }
+   assert.equal(need, needs.bounded(need))
+   for _ = 1, 60 do need = { a = need, b = need } end
+   assert.is_true(needs.bounded(need))
+end)

@@ -15,6 +15,7 @@ local orders, users, cities = rows("order"), rows("user"), rows("city")
 RECORDS = [{"order": 1, "by": "ann", "a": 1, "b": 10, "c": 100}, {"order": 2, "by": "ann", "a": 2, "b": 20},
            {"user": "ann", "of": "Oslo", "age": 30}, {"city": "Oslo", "size": 7}]
 NOTHING = [{}]
+BEFORE = pytest.mark.parametrize("before", ["", ":filter(|_, o| -> o.a > 0)"], ids=["alone", "with a filter"])
 
 
 def summing(term, before="", more=""):
@@ -48,23 +49,32 @@ def test_a_new_field_comes_from_the_table_with_its_last_value(job):
 
 
 @pytest.mark.gate
-def test_a_new_reader_of_versions_gets_whole_pairs_and_no_old_ones(job):
-    total_after(job, summing("o.a", more='pairs:updates():to_files("log")'), [{**RECORDS[1], "b": 5}])
+@BEFORE
+def test_a_new_reader_of_versions_gets_whole_pairs_and_no_old_ones(job, before):
+    total_after(job, summing("o.a", before, 'pairs:updates():to_files("log")'), [{**RECORDS[1], "b": 5}])
     pair = {"left": {"left": {**RECORDS[1], "b": 5}, "right": RECORDS[2]}, "right": RECORDS[3]}
     versions = "".join(path.read_text() for path in (job.place / "log").glob("part*"))
     check_equal(json.loads(versions), ["Oslo", pair], "the versions")
 
 
 @pytest.mark.gate
-def test_a_result_stands_if_the_new_function_fails(job):
-    check_equal(total_after(job, summing("o.c + 0"), NOTHING), 102, "the total")
+@BEFORE
+def test_a_result_stands_if_the_new_function_fails(job, before):
+    check_equal(total_after(job, summing("o.c + 0", before), NOTHING), 102, "the total")
 
 
 @pytest.mark.gate
 def test_a_row_that_fails_before_the_join_stands_only_while_it_has_the_fields(job):
     failing = ":filter(|_, o| -> o.c > 0)"
     check_equal(total_after(job, summing("o.a", failing), NOTHING), 3, "with the same fields")
-    check_equal(total_after(job, summing("o.b or 1000", failing), NOTHING), 10, "with others")
+    job.save(summing("o.b or 1000", failing))
+    check(b"fail before a join are withdrawn" in job.once(NOTHING).err, "it has not warned")
+    check_equal(oracle.part_rows(job.place / "out")[-1][1], 10, "with others")
+
+
+def test_a_value_that_changes_together_with_the_fields_reaches_the_result(job):
+    doubled = ":map_values(o -> { by = o.by, a = 2 * o.a, b = o.b })"
+    check_equal(total_after(job, summing("o.a + o.b", doubled), NOTHING), 36, "the total")
 
 
 def test_whole_rows_may_be_narrowed_later_and_widened_again(job):

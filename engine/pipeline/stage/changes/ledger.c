@@ -29,8 +29,7 @@ struct ledger {
     struct ledger_note stored;
     struct ledger_note note;
     bool is_stale;
-    bool lacks_fields; /* ledger_lacks_fields */
-    bool restates; /* it is stale for no other reason, so unchanged rows have their old meaning */
+    bool lacks_fields;     /* ledger_lacks_fields */
     bool is_refreshed;     /* what the producer does not give in this epoch is withdrawn */
     uint64_t first_put_ms; /* the earliest end of the entries that this epoch has written */
 };
@@ -288,9 +287,26 @@ static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
 static enum repeating repeating_of(const struct ledger *l, const struct row_id *id)
 {
     if ((id->flags & MILL_ROW_AGAIN) != 0) {
-        return l->restates ? REPEAT_DIFFERENT : REPEAT_NONE;
+        return l->lacks_fields ? REPEAT_DIFFERENT : REPEAT_NONE;
     }
     return l->plan->wants_repeats ? REPEAT_EQUAL : REPEAT_NONE;
+}
+
+/* Whether the old entry stays after a function has failed. What a replaced version gave must go.
+ * So must a row in which later functions would miss a field. */
+static bool may_stand(const struct stage_chunk *c, const struct ledger *l, const struct row_id *id,
+                      struct slice old)
+{
+    if (l->plan->keeps_failed || (id->flags & MILL_ROW_AGAIN) == 0) {
+        return l->plan->keeps_failed;
+    }
+    if (l->lacks_fields && old.data != NULL) {
+        stage_chunk_warn(c, "fields of a join",
+                         "rows that fail before a join are withdrawn from its results, because the "
+                         "join now needs other fields of them. `tidemill errors` shows these rows; "
+                         "they come back when you correct the function");
+    }
+    return !l->lacks_fields;
 }
 
 /* @param old  its entry; data NULL: it has none */
@@ -299,13 +315,9 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
 {
     struct stage_chunk *c = all->c;
     buffer_clear(&all->bytes);
-    /* What a replaced version gave must go, even if a function fails for the new one. So must a
-     * row in which later functions would miss a field. */
-    bool may_stand =
-        ((id->flags & MILL_ROW_AGAIN) != 0 && !l->lacks_fields) || l->plan->keeps_failed;
     if ((id->flags & MILL_ROW_GONE) == 0 &&
         (stage_chunk_is_lost(c, &c->h->chunk.groups[id->group]) ||
-         (!collect(all, l, id->group) && may_stand))) {
+         (!collect(all, l, id->group) && may_stand(c, l, id, old)))) {
         return 0;
     }
     if (all->bytes.size > LIMIT_STATE_VALUE_BYTES_MAX) {
@@ -684,11 +696,9 @@ static int open_ledger(struct ledgers *all, uint32_t index, const struct produce
     if (ledger_inherits(l->plan, &l->stored)) {
         l->note.hash = ledger_note_hash(l->plan);
     }
-    bool has_changed = ledger_has_changed(l->plan, &l->stored, of) ||
-                       (c->h->epoch.is_retry && l->stored.has_failures);
     l->lacks_fields = ledger_lacks_fields(c->h->graph, l->plan, &l->stored);
-    l->restates = l->lacks_fields && !has_changed;
-    l->is_stale = l->lacks_fields || has_changed;
+    l->is_stale = ledger_is_stale(c->h->graph, l->plan, &l->stored, of) ||
+                  (c->h->epoch.is_retry && l->stored.has_failures);
     if (!l->lacks_fields || t->may_refresh) {
         l->note.fields = ledger_fields(c->h->graph, l->plan);
     }

@@ -177,8 +177,8 @@ bool ledger_lacks_fields(const struct graph *g, const struct graph_ledger *l,
     return n->fields != 0 && n->fields != ledger_fields(g, l);
 }
 
-bool ledger_has_changed(const struct graph_ledger *l, const struct ledger_note *n,
-                        const struct producer_note *of)
+static bool ledger_has_changed(const struct graph_ledger *l, const struct ledger_note *n,
+                               const struct producer_note *of)
 {
     bool is_edited = !has_same_hash(l, n) && !ledger_inherits(l, n);
     return is_edited || n->producer.birth != of->birth || n->producer.edits != of->edits;

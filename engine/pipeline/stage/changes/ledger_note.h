@@ -67,10 +67,6 @@ uint64_t ledger_fields(const struct graph *g, const struct graph_ledger *l);
 /** Whether the stored rows may lack a field that the reader keeps. */
 bool ledger_lacks_fields(const struct graph *g, const struct graph_ledger *l,
                          const struct ledger_note *n);
-/** Whether the functions, or the producer's state, are not those of the note. */
-bool ledger_has_changed(const struct graph_ledger *l, const struct ledger_note *n,
-                        const struct producer_note *of);
-/** Whether one of these two holds. */
 bool ledger_is_stale(const struct graph *g, const struct graph_ledger *l,
                      const struct ledger_note *n, const struct producer_note *of);
 /** Whether a ledger of the task's stage is stale or inherits in a shard that is not ignored, or

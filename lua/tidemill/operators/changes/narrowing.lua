@@ -47,7 +47,7 @@ local function need_after(node, readers)
          need = after and step_needs.of_operator(step, after)
       end
       if not need then return nil end
-      all = needs.unite(all, need)
+      all = needs.unite(all, needs.bounded(need))
    end
    return all
 end
