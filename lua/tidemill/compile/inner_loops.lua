@@ -31,6 +31,16 @@ local function drops(trace, proto)
    return true
 end
 
+--- Keep the loop optimization off while a long loop is recorded.
+---@param ended any the prototype that was recorded until now, or nil
+---@param reason any why that was given up
+local function follow_long_loops(ended, reason)
+   if is_long[recorded] ~= is_long[ended] then
+      jit.opt.start(is_long[recorded] and "-loop" or "+loop")
+   end
+   if ended and reason == SPILL_OVERFLOW then is_long[ended] = true end
+end
+
 ---@param event string
 ---@param trace integer
 ---@param f function?
@@ -39,10 +49,7 @@ end
 local function on_trace(event, trace, f, pc, parent, ...)
    local of_loop = recorded
    recorded = event == "start" and pc > 0 and not parent and jutil.funcinfo(f).proto or nil
-   if is_long[recorded] ~= is_long[of_loop] then
-      jit.opt.start(is_long[recorded] and "-loop" or "+loop")
-   end
-   if of_loop and event == "abort" and parent == SPILL_OVERFLOW then is_long[of_loop] = true end
+   follow_long_loops(of_loop, event == "abort" and parent)
    if event == "stop" and of_loop and drops(trace, of_loop) then return end
    if listener then listener(event, trace, f, pc, parent, ...) end
 end

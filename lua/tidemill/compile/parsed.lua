@@ -10,6 +10,8 @@ local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
+local FIELDS_MAX = 16 -- MILL_PARSED_MAX
+
 ---@class tidemill.ParsedFields the list has their names
 ---@field hash integer of the names
 
@@ -57,7 +59,7 @@ function M.fields_of(node, summary_of)
    if node.job and stages.of(node).parsed and summary.may_optimize(node) then
       add_from(names, node, summary_of)
    end
-   local list = { unpack(collections.sorted_keys(names), 1, abi.C.MILL_PARSED_MAX) }
+   local list = { unpack(collections.sorted_keys(names), 1, FIELDS_MAX) }
    local text = table.concat(list, "\0")
    list.hash = abi.C.mill_hash(text, #text) % 2 ^ 31
    return list

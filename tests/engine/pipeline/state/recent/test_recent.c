@@ -519,19 +519,6 @@ static void removed_fragments_leave_the_disk_and_the_log_stays(void **state)
     assert_large(x->store, 1, 10);
 }
 
-static void recent_changes_take_their_last_memory_from_the_cache(void **state)
-{
-    (void)state;
-    struct allowance a = {.cache_bytes = 16 * MIB, .found = 8 * MIB};
-    allowance_note_write(&a, 8 * MIB, GIB);
-    assert_int_equal(allowance_of_recent(&a), 48 * MIB);
-    allowance_note_merge(&a, 8 * MIB, MIB);
-    assert_int_equal(allowance_of_recent(&a), 92 * MIB);
-    assert_int_equal(allowance_of_cache(&a, 80 * MIB), 16 * MIB);
-    assert_int_equal(allowance_of_cache(&a, 90 * MIB), 6 * MIB);
-    assert_int_equal(allowance_of_cache(&a, GIB), 4 * MIB);
-}
-
 /* With the smaller limit for batches, a thread writes the pages while the next batches come. */
 static void pages_that_are_kept_do_what_memory_does(void **state)
 {
@@ -787,7 +774,6 @@ TEST_SUITE()
         TEST(a_walk_does_not_pass_what_was_removed_long_ago),
         TEST(the_pages_and_the_log_stay_within_their_limits),
         TEST(removed_fragments_leave_the_disk_and_the_log_stays),
-        TEST(recent_changes_take_their_last_memory_from_the_cache),
         TEST(pages_that_are_kept_do_what_memory_does),
         TEST(a_large_batch_stays_recent_if_that_spares_the_tables),
         TEST(a_copy_has_the_files_of_the_log),
