@@ -1,6 +1,6 @@
 /*
  * What C and Lua share for reading the fields of JSON objects: data/json/json_find.c. It follows
- * the rules of tidemill_ffi.h. Only that file includes it; LuaJIT skips the pragmas.
+ * the rules of tidemill_ffi.h. ffi.h does not include it; LuaJIT skips the pragmas.
  *
  * Each object belongs to one Lua state. @thread owner only
  */

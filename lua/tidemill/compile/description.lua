@@ -150,8 +150,8 @@ local function describe_stage(plan, node)
    described.reads_changes = node.reads_changes
    local combine = not node.reads_changes and node.combine
    described.combine, described.has_seal = combine or "lua", combine == "lua" and not node.ranked
-   kept_fields.describe(plan, node, described.settings)
    describe_letters(described, node)
+   kept_fields.describe(plan, node, described.settings)
    described.settings.may_mean_history = node.may_mean_history
    describe_times(described, plan, node)
    describe_versions(described, node)

@@ -68,7 +68,7 @@ def test_a_row_that_fails_before_the_join_stands_only_while_it_has_the_fields(jo
     failing = ":filter(|_, o| -> o.c > 0)"
     check_equal(total_after(job, summing("o.a", failing), NOTHING), 3, "with the same fields")
     job.save(summing("o.b or 1000", failing))
-    check(b"fail before a join are withdrawn" in job.once(NOTHING).err, "it has not warned")
+    check("fail before a join are withdrawn" in job.once(NOTHING).err, "it has not warned")
     check_equal(oracle.part_rows(job.place / "out")[-1][1], 10, "with others")
 
 

@@ -2,6 +2,7 @@
  * before, and reads nothing outside the text.
  * Method: objects by chance, mostly written like the one before, in memory that ends with them. */
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 
