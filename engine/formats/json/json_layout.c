@@ -8,6 +8,8 @@
 #define JUDGED_AFTER 256
 #define MISSED_MAX   (JUDGED_AFTER / 4)
 #define PAUSE_LINES  8192
+#define NESTED_MAX   16 /* objects that a layout enters */
+#define NESTED_TRIES 32 /* layouts that enter objects, before it shows that their shapes vary */
 
 /* --- reading --- */
 
@@ -118,8 +120,16 @@ static bool is_end_of_value(char c)
     return c == ',' || c == '}' || json_is_blank(c);
 }
 
+/* Whether a value is a plain object with members. */
+static bool may_enter(const char *value, const char *end)
+{
+    return value != NULL && value[0] == '{' && value[1] == '"' &&
+           plain_end_of_container(value, end) != NULL;
+}
+
+/* @param objects_left  in and out: so many objects that are no wanted field may be entered */
 static bool learn(struct json_layout *layout, struct slice line, const struct slice *tokens,
-                  uint32_t count)
+                  uint32_t count, uint32_t *objects_left)
 {
     const char *at = line.data;
     const char *end = line.data + line.size;
@@ -127,6 +137,10 @@ static bool learn(struct json_layout *layout, struct slice line, const struct sl
     while (memchr(at, '"', (size_t)(end - at)) != NULL) {
         bool is_sure = false;
         const char *value = find_value(at, end);
+        for (; *objects_left > 0 && may_enter(value, end) && field_at(value, tokens, count) < 0;
+             --*objects_left) {
+            value = find_value(value, end);
+        }
         const char *next = value == NULL ? NULL : plain_end_of_value(value, end, &is_sure);
         if (next == NULL || !is_end_of_value(*next) || value - at > JSON_KEY_BYTES ||
             layout->value_count == JSON_LAYOUT_VALUES_MAX) {
@@ -146,8 +160,19 @@ static bool learn(struct json_layout *layout, struct slice line, const struct sl
 void json_layouts_learn(struct json_layouts *l, struct slice line, const struct slice *tokens,
                         uint32_t count)
 {
+    if (l->pause_left > 0) {
+        return;
+    }
     struct json_layout learned;
-    if (l->pause_left > 0 || !learn(&learned, line, tokens, count)) {
+    uint32_t objects_max = l->nested_count < NESTED_TRIES ? NESTED_MAX : 0;
+    uint32_t objects_left = objects_max;
+    bool is_learned = learn(&learned, line, tokens, count, &objects_left);
+    bool is_nested = objects_left < objects_max;
+    if (!is_learned && !(is_nested && learn(&learned, line, tokens, count, &(uint32_t){0}))) {
+        return;
+    }
+    if (is_nested && ++l->nested_count == NESTED_TRIES) {
+        l->count = l->newest = l->oldest = 0;
         return;
     }
     l->items[l->oldest] = learned;

@@ -35,11 +35,12 @@ struct json_layouts {
     struct json_layout items[JSON_LAYOUTS_MAX];
     struct json_fixed_layout fixed_layouts[JSON_LAYOUTS_MAX]; /**< one for each layout */
     uint32_t count;
-    uint32_t newest;     /**< the layout that fitted last */
-    uint32_t oldest;     /**< the layout that is replaced next */
-    uint32_t tried;      /**< lines since the layouts were last judged */
-    uint32_t missed;     /**< how many of these lines did not fit */
-    uint32_t pause_left; /**< lines to skip before trying again, because few lines fitted */
+    uint32_t newest;       /**< the layout that fitted last */
+    uint32_t oldest;       /**< the layout that is replaced next */
+    uint32_t nested_count; /**< layouts that were learned with the members of nested objects */
+    uint32_t tried;        /**< lines since the layouts were last judged */
+    uint32_t missed;       /**< how many of these lines did not fit */
+    uint32_t pause_left;   /**< lines to skip before trying again, because few lines fitted */
 };
 
 /** Whether lines are tried at all now. */

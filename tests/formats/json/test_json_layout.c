@@ -80,6 +80,26 @@ static void objects_and_arrays_are_values_too(void **state)
     }
 }
 
+static void objects_are_entered_unless_they_are_wanted_or_vary(void **state)
+{
+    (void)state;
+    struct reading r = {0};
+    learn(&r, "{\"a\":{\"b\":{\"c\":1},\"d\":2},\"e\":{\"f\":3}}", "{\"f", NULL);
+    assert_true(fits(&r, "{\"a\":{\"b\":{\"c\":[]},\"d\":\"x\"},\"e\":{\"g\":4}}"));
+    has(&r, 0, "{\"g\":4}");
+    assert_false(fits(&r, "{\"a\":{\"b\":{\"c\":1,\"d\":2},\"e\":{\"f\":3}}"));
+    uint32_t missed = 0;
+    for (int i = 0; i < 1000; i++) {
+        char line[40];
+        snprintf(line, sizeof line, "{\"a\":{\"k%d\":1}}", i);
+        if (!fits(&r, line)) {
+            missed++;
+            learn(&r, line, NULL, NULL);
+        }
+    }
+    assert_in_range(missed, 2, 40);
+}
+
 static void other_lines_do_not_fit(void **state)
 {
     (void)state;
@@ -186,6 +206,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(values_of_lines_that_fit_are_found),
         cmocka_unit_test(objects_and_arrays_are_values_too),
+        cmocka_unit_test(objects_are_entered_unless_they_are_wanted_or_vary),
         cmocka_unit_test(other_lines_do_not_fit),
         cmocka_unit_test(what_is_not_plain_is_not_learned),
         cmocka_unit_test(the_oldest_of_many_layouts_goes),
