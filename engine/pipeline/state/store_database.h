@@ -23,6 +23,8 @@ struct rocksdb_store {
     rocksdb_column_family_handle_t *handles[STORE_HANDLE_COUNT];
     rocksdb_cache_t *cache;
     rocksdb_readoptions_t *read;
+    rocksdb_readoptions_t *read_once; /**< does not fill the block cache */
+    atomic_uint parts_lookups;
     rocksdb_writeoptions_t *write;
     rocksdb_flushoptions_t *flush;
     struct recent *recent;

@@ -69,6 +69,7 @@ rocksdb_sstfilewriter_t *store_ingest_writer(const rocksdb_options_t *family)
     options.compression_per_level.clear();
     rocksdb::EnvOptions file;
     file.bytes_per_sync = 1 << 20; /* the disk writes meanwhile, so the last sync is short */
+    file.writable_file_max_buffer_size = 128 << 10; /* it stays in the processor's cache */
     const bool invalidate_page_cache = false;
     return new rocksdb_sstfilewriter_t{
         new rocksdb::SstFileWriter(file, options, nullptr, invalidate_page_cache)};

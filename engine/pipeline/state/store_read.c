@@ -10,6 +10,8 @@
 #include "pipeline/state/store_neighbors.h"
 #include "pipeline/state/store_status.h"
 
+#define FILL_EVERY 13 /* a prime, so that each shard gets its turn */
+
 static int report_no_key(struct error *e)
 {
     return error_set(e, MILL_ENOENT, "no such key in the data directory");
@@ -103,6 +105,14 @@ static void find_recent(struct rocksdb_store *s, struct store_lookup *l, struct 
     }
 }
 
+/* Most blocks of PARTS are read once, and would only push others out of the block cache. So few
+ * lookups fill it, which is enough for indexes, filters and blocks that are read often. */
+static const rocksdb_readoptions_t *options_for(struct rocksdb_store *s, enum store_family f)
+{
+    bool fills = f != STORE_PARTS || atomic_fetch_add(&s->parts_lookups, 1) % FILL_EVERY == 0;
+    return fills ? s->read : s->read_once;
+}
+
 /* @param values  out, for each asked key. @return 0, or what the first key failed with */
 static int find_in_tables(struct rocksdb_store *s, struct store_lookup *l,
                           const struct store_asked *a, rocksdb_pinnableslice_t **values,
@@ -110,8 +120,8 @@ static int find_in_tables(struct rocksdb_store *s, struct store_lookup *l,
 {
     WORKING_ON(l->family == STORE_STATE ? WORK_TABLES : WORK_STORE);
     OWNED char **errors = memory_zero(a->count, sizeof *errors);
-    rocksdb_batched_multi_get_cf(s->db, s->read, store_handle(s, l->family), a->count, a->keys,
-                                 a->sizes, values, errors, true);
+    rocksdb_batched_multi_get_cf(s->db, options_for(s, l->family), store_handle(s, l->family),
+                                 a->count, a->keys, a->sizes, values, errors, true);
     int rc = 0;
     for (uint32_t i = 0; i < a->count; i++) {
         if (errors[i] != NULL) {

@@ -146,6 +146,7 @@ static void rocksdb_store_close(struct store *base)
     rocksdb_flushoptions_destroy(s->flush);
     rocksdb_writeoptions_destroy(s->write);
     rocksdb_readoptions_destroy(s->read);
+    rocksdb_readoptions_destroy(s->read_once);
     rocksdb_cache_destroy(s->cache);
     memory_free(s->path);
     memory_free(s);
@@ -428,6 +429,8 @@ static int open_store(const char *path, bool create, bool is_scratch, struct sto
     s->is_scratch = is_scratch;
     s->cache = rocksdb_cache_create_lru(LIMIT_BLOCK_CACHE_BYTES);
     s->read = rocksdb_readoptions_create();
+    s->read_once = rocksdb_readoptions_create();
+    rocksdb_readoptions_set_fill_cache(s->read_once, 0);
     s->flush = rocksdb_flushoptions_create();
     s->batch = rocksdb_writebatch_create();
     pthread_mutex_init(&s->writing, NULL);
