@@ -2,7 +2,6 @@
  * Tables as msgpack and as JSON.
  */
 #include <math.h>
-#include <stdlib.h>
 
 #include "base/check.h"
 #include "base/limits.h"
@@ -10,31 +9,10 @@
 #include "pipeline/data/decimal.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/script/marshal/partial.h"
-#include "pipeline/script/marshal/writer.h"
+#include "pipeline/script/marshal/sorted_members.h"
 
-#define FEW_NAMES  16   /* this many are sorted by insertion, even in a state */
 #define FEW_TABLES 16   /* this many are compared pairwise, without a hash table */
 #define TRIED_MAX  1024 /* most bytes and places that mill_marshal_is_plain looks at */
-
-/* Names of different types are in the order of the types' names, but integers are numbers. */
-enum name_rank {
-    FALSE_NAME,
-    TRUE_NAME,
-    CDATA_NAME,
-    FUNCTION_NAME,
-    NUMBER_NAME,
-    LONG_NAME,
-    STRING_NAME,
-    TABLE_NAME,
-    THREAD_NAME,
-    USERDATA_NAME
-};
-
-struct member {
-    uint64_t order; /* the rank, then the first four bytes of a string */
-    TValue name;
-    TValue value;
-};
 
 static inline const GCstr *text_of(const struct writer *w, GCtab *texts, const TValue *name)
 {
@@ -82,130 +60,6 @@ int32_t mill_marshal_fill(lua_State *L, GCtab *context, struct buffer *b, GCtab 
     }
     marshal_trim(added);
     return 0;
-}
-
-/* --- the members of an object, sorted, so that equal tables are written as equal bytes --- */
-
-static enum name_rank rank_of(const GCtab *context, const TValue *name)
-{
-    if (marshal_long(context, name) != NULL) {
-        return LONG_NAME;
-    }
-    if (tvisnumber(name) || tviscint(name)) {
-        return NUMBER_NAME;
-    }
-    if (tvisbool(name)) {
-        return tvistrue(name) ? TRUE_NAME : FALSE_NAME;
-    }
-    return tviscdata(name)    ? CDATA_NAME
-           : tvisfunc(name)   ? FUNCTION_NAME
-           : tvistab(name)    ? TABLE_NAME
-           : tvisthread(name) ? THREAD_NAME
-                              : USERDATA_NAME;
-}
-
-static inline uint64_t order_of(const GCtab *context, const TValue *name)
-{
-    if (!tvisstr(name)) {
-        return (uint64_t)rank_of(context, name) << 32;
-    }
-    /* A string has a NUL at its end, and takes whole words of four bytes. */
-    const GCstr *s = strV(name);
-    uint32_t first = bytes_get_u32(strdata(s));
-    return (uint64_t)STRING_NAME << 32 | (s->len < 4 ? first & ~(UINT32_MAX >> 8 * s->len) : first);
-}
-
-static int compare_numbers(const TValue *a, const TValue *b)
-{
-    if (tvisnumber(a) && tvisnumber(b)) {
-        return (numberVnum(a) > numberVnum(b)) - (numberVnum(a) < numberVnum(b));
-    }
-    int32_t order = lj_cint_cmp(a, b);
-    if (order == CINT_EQ) {
-        return tvisnumber(a) - tvisnumber(b);
-    }
-    return order == CINT_LT ? -1 : 1;
-}
-
-static inline int compare_members(const void *left, const void *right)
-{
-    const struct member *a = left;
-    const struct member *b = right;
-    if (a->order != b->order) {
-        return a->order < b->order ? -1 : 1;
-    }
-    if (tvisstr(&a->name)) {
-        return lj_str_cmp(strV(&a->name), strV(&b->name));
-    }
-    if (a->order >> 32 == LONG_NAME) {
-        return marshal_compare_longs(&a->name, &b->name);
-    }
-    return a->order >> 32 == NUMBER_NAME ? compare_numbers(&a->name, &b->name) : 0;
-}
-
-static inline void add_member(const struct writer *w, struct member *all, uint32_t at, TValue name,
-                              TValue value)
-{
-    struct member added = {order_of(w->context, &name), name, value};
-    if (at < FEW_NAMES) {
-        for (; at > 0 && compare_members(&added, &all[at - 1]) < 0; at--) {
-            all[at] = all[at - 1];
-        }
-    }
-    all[at] = added;
-}
-
-static bool is_null_text(const TValue *text)
-{
-    return tvisstr(text) && slice_is((struct slice){strVdata(text), strV(text)->len}, "null");
-}
-
-/* Add the members that are null, which only the table's texts record. @return the new count of
- * members */
-static uint32_t add_nulls(const struct writer *w, GCtab *t, const GCtab *texts, struct member *all,
-                          uint32_t count)
-{
-    for (uint32_t place = 0; place < marshal_places(texts); place++) {
-        TValue name;
-        const TValue *text = marshal_member(texts, place, &name);
-        if (is_null_text(text)) {
-            const TValue *value = lj_tab_get(w->L, t, &name);
-            if (tvisnil(value)) {
-                add_member(w, all, count++, name, *value);
-            }
-        }
-    }
-    return count;
-}
-
-/* Append the members of a table to w->members. @return how many */
-static inline uint32_t push_members(const struct writer *w, GCtab *t, const GCtab *texts)
-{
-    size_t room = (size_t)marshal_places(t) + (texts != NULL ? marshal_places(texts) : 0);
-    int rc = buffer_reserve(w->members, room * sizeof(struct member));
-    check(rc == 0);
-    struct member *all = (void *)(w->members->data + w->members->size);
-    uint32_t count = 0;
-    for (uint32_t place = 0, places = marshal_places(t); place < places; place++) {
-        TValue name;
-        const TValue *value = marshal_member(t, place, &name);
-        if (!tvisnil(value)) {
-            add_member(w, all, count++, name, *value);
-        }
-    }
-    uint32_t total = texts != NULL ? add_nulls(w, t, texts, all, count) : count;
-    if (total > FEW_NAMES && (w->captured == NULL || total > count)) {
-        qsort(all, total, sizeof *all, compare_members);
-    }
-    w->members->size += total * sizeof *all;
-    return total;
-}
-
-/* Returns a copy, because the members of inner tables may move the list. */
-static inline struct member member_at(const struct writer *w, size_t first, uint32_t i)
-{
-    const struct member *all = (void *)(w->members->data + first);
-    return all[i];
 }
 
 /* The value of a name in a partial table; NULL if that member is not written. */
@@ -411,10 +265,14 @@ static bool loses_texts(const struct writer *w, GCtab *t, const GCtab *texts)
 
 /* Note whether a table would change when it is read back: a table that a function captured becomes
  * another table, and a metatable is lost. */
-static void look_at(struct writer *w, GCtab *t, struct spelling texts)
+__attribute__((always_inline)) static inline void look_at(struct writer *w, GCtab *t,
+                                                          struct spelling texts)
 {
-    bool loses_meta = tabref(t->metatable) != NULL && texts.of == NULL &&
-                      !(texts.is_object && length_of(t, false) == 0);
+    if (tabref(t->metatable) == NULL) {
+        w->changes = has_name(w->L, w->captured, t);
+        return;
+    }
+    bool loses_meta = texts.of == NULL && !(texts.is_object && length_of(t, false) == 0);
     w->drops_texts |= texts.of != NULL && loses_texts(w, t, texts.of);
     w->changes = loses_meta || has_name(w->L, w->captured, t);
 }
@@ -449,6 +307,23 @@ static void pack_object(struct writer *w, GCtab *t, GCtab *texts, size_t depth)
         }
     }
     w->members->size = first;
+}
+
+/* @return false: it takes pack_object */
+static inline bool pack_few_members(struct writer *w, const GCtab *t, size_t depth)
+{
+    uint8_t places[FEW_NAMES];
+    int count = sort_few_members(t, places);
+    if (count <= 0) {
+        return false;
+    }
+    pack_head(w->b, true, (uint32_t)count);
+    for (int i = 0; i < count && !w->has_stopped; i++) {
+        const Node *node = &noderef(t->node)[places[i]];
+        pack_string(w->b, strV(&node->key));
+        pack_value(w, &node->val, depth + 1);
+    }
+    return true;
 }
 
 static void pack_partial(struct writer *w, GCtab *t, struct spelling texts, size_t depth)
@@ -505,6 +380,9 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
     meet(w, t, depth);
     if (w->captured != NULL && !w->changes) {
         look_at(w, t, texts);
+    }
+    if (texts.of == NULL && pack_few_members(w, t, depth)) {
+        return;
     }
     int32_t length = length_of(t, texts.is_object);
     if (length < 0) {
@@ -574,9 +452,19 @@ static bool has_its_texts(struct writer *w, GCtab *t, GCtab *texts)
 
 static inline bool is_plain_scalar(lua_State *L, const TValue *v, int64_t *room)
 {
-    *room -= tvisstr(v) ? strV(v)->len : 0;
-    return tvisnumber(v) || tvisstr(v) || tvisbool(v) ||
-           (tviscint(v) && !changes_type(L, cdataV(v)));
+    if (tvisstr(v)) {
+        *room -= strV(v)->len;
+        return true;
+    }
+    return tvisnumber(v) || tvisbool(v) || (tviscint(v) && !changes_type(L, cdataV(v)));
+}
+
+static bool is_plain(struct writer *w, GCtab *t, size_t depth, int64_t *room);
+
+static inline bool is_plain_member(struct writer *w, const TValue *v, size_t depth, int64_t *room)
+{
+    return tvisnumber(v) ||
+           (tvistab(v) ? is_plain(w, tabV(v), depth + 1, room) : is_plain_scalar(w->L, v, room));
 }
 
 /* Whether a table could be written, and would be read back as it is.
@@ -592,13 +480,12 @@ static bool is_plain(struct writer *w, GCtab *t, size_t depth, int64_t *room)
     *room -= marshal_places(t);
     bool is_so = !w->changes && *room >= 0 && depth <= LIMIT_VALUE_DEPTH_MAX &&
                  (texts.of == NULL || has_its_texts(w, t, texts.of));
-    for (uint32_t place = 0, places = marshal_places(t); place < places && is_so; place++) {
-        TValue name;
-        const TValue *v = marshal_member(t, place, &name);
-        is_so =
-            tvisnil(v) ||
-            (is_plain_scalar(w->L, &name, room) &&
-             (tvistab(v) ? is_plain(w, tabV(v), depth + 1, room) : is_plain_scalar(w->L, v, room)));
+    for (uint32_t i = 0; i < t->asize && is_so; i++) {
+        is_so = tvisnil(arrayslot(t, i)) || is_plain_member(w, arrayslot(t, i), depth, room);
+    }
+    for (const Node *n = noderef(t->node), *last = n + t->hmask; n <= last && is_so; n++) {
+        is_so = tvisnil(&n->val) ||
+                (is_plain_scalar(w->L, &n->key, room) && is_plain_member(w, &n->val, depth, room));
     }
     return is_so;
 }
