@@ -116,6 +116,11 @@ static struct entry read_entry(struct slice bytes, size_t *at)
     return entry;
 }
 
+static struct input_position position_of_record(const struct call_record *r)
+{
+    return r->from.position.partition != 0 ? r->from.position : position_unknown(0);
+}
+
 /* @return the entry; its bytes are borrowed until the buffer is used again */
 static struct entry write_entry(struct buffer *into, const struct call_record *r)
 {
@@ -128,8 +133,7 @@ static struct entry write_entry(struct buffer *into, const struct call_record *r
     } else if (!cell_add_msgpack(&r->value, into)) {
         mill_pack_nil(into);
     }
-    struct input_position p =
-        r->from.position.partition != 0 ? r->from.position : position_unknown(0);
+    struct input_position p = position_of_record(r);
     char position[POSITION_BYTES];
     position_put(position, &p);
     mill_pack_string(into, position, sizeof position);
@@ -140,7 +144,7 @@ static struct entry write_entry(struct buffer *into, const struct call_record *r
 
 /* --- groups --- */
 
-/* @param right  NULL: the record is refused */
+/* @param left  without bytes: its value outlives the chunk  @param right  NULL: it is refused */
 static int add_group(struct latest *l, struct slice key, const struct entry *left,
                      const struct mill_cell *right, struct error *e)
 {
@@ -154,7 +158,7 @@ static int add_group(struct latest *l, struct slice key, const struct entry *lef
     g->ordinal = l->ordinal++;
     g->start_ms = (double)left->time_ms;
     stage_chunk_carry_at(l->chunk, left->time_ms, &left->position);
-    stage_chunk_add_cell(l->chunk, &left->value, true);
+    stage_chunk_add_cell(l->chunk, &left->value, left->bytes.size > 0);
     if (right != NULL) {
         stage_chunk_add_cell(l->chunk, right, true);
     }
@@ -422,27 +426,48 @@ struct partner {
     struct mill_cell value;
 };
 
+static int give_pair(struct latest *l, struct slice key, const struct entry *left,
+                     struct partner *right, struct error *e)
+{
+    uint32_t number = count_until(l, left->time_ms);
+    if (number != right->number) {
+        *right = (struct partner){number, read_right(l, number)};
+    }
+    return add_group(l, key, left, &right->value, e);
+}
+
 static int give(struct latest *l, struct slice key, struct slice entry, struct partner *right,
                 struct error *e)
 {
     struct entry left = read_entry(entry, &(size_t){0});
-    if (left.bytes.size == 0) {
-        return damaged(e);
-    }
-    uint32_t number = count_until(l, left.time_ms);
-    if (number != right->number) {
-        *right = (struct partner){number, read_right(l, number)};
-    }
-    return add_group(l, key, &left, &right->value, e);
+    return left.bytes.size == 0 ? damaged(e) : give_pair(l, key, &left, right, e);
 }
 
-static int give_due(struct latest *l, struct slice key, struct error *e)
+/* Whether a record is a left one that is given while the stage still has it. It needs no entry. */
+static bool passes_through(const struct latest *l, const struct call_key *k,
+                           const struct call_record *r)
+{
+    return k->is_complete && r->input == 0 && r->time_ms < l->due_ms;
+}
+
+/* @param records  the key's */
+static int give_due(struct latest *l, const struct call_key *k, const struct call_record *records,
+                    struct error *e)
 {
     OWNED_SPOOL_READER due = {.spool = &l->due};
     struct partner right = {.number = UINT32_MAX};
     int rc = 0;
     while (rc == 0 && (rc = spool_next(&due, e)) == 1) {
-        rc = give(l, key, due.entry, &right, e);
+        rc = give(l, k->key, due.entry, &right, e);
+    }
+    for (const struct call_record *r = records; r < records + k->count && rc == 0; r++) {
+        if (passes_through(l, k, r)) {
+            struct entry left = {r->time_ms, r->value, .position = position_of_record(r)};
+            l->given_ms = max_u64(l->given_ms, r->time_ms + 1);
+            rc = r->value.kind == MILL_RECORD
+                     ? give_pair(l, k->key, &left, &right, e)
+                     : give(l, k->key, write_entry(&l->scratch, r).bytes, &right, e);
+        }
     }
     return rc;
 }
@@ -528,15 +553,30 @@ static struct mill_cell write_state(struct latest *l, uint32_t first)
     return cell_bytes(MILL_PACKED, buffer_slice(b));
 }
 
-static int close_key(struct latest *l, struct call_key *k, struct error *e)
+/* Make entries of the key's records that pass through, or of the others. */
+static int add_records(struct latest *l, const struct call_key *k,
+                       const struct call_record *records, bool passing, struct error *e)
+{
+    int rc = 0;
+    for (const struct call_record *r = records; r < records + k->count && rc == 0; r++) {
+        if (passes_through(l, k, r) == passing) {
+            struct entry entry = write_entry(&l->scratch, r);
+            rc = add_entry(l, k->key, &entry, r->input == 0, true, e);
+        }
+    }
+    return rc;
+}
+
+static int close_key(struct latest *l, struct call_key *k, const struct call_record *records,
+                     struct error *e)
 {
     if (!l->is_sorted) {
         qsort(l->rights, l->right_count, sizeof *l->rights, compare_rights);
     }
-    int rc = l->is_paged ? page(l, k->key, e) : 0;
-    if (rc == 0) {
-        rc = l->is_paged || l->sorted_count > 0 ? give_large(l, k->key, e) : give_due(l, k->key, e);
-    }
+    bool is_large = l->is_paged || l->sorted_count > 0;
+    int rc = is_large ? add_records(l, k, records, true, e) : give_due(l, k, records, e);
+    rc = rc == 0 && l->is_paged ? page(l, k->key, e) : rc;
+    rc = rc == 0 && is_large ? give_large(l, k->key, e) : rc;
     /* Without input, and at the end of the input, the watermark moves only as far as given_ms. */
     uint32_t passed = count_until(l, max_u64(l->given_ms, l->oldest_ms));
     l->reached_ms = max_u64(l->reached_ms, l->given_ms);
@@ -553,12 +593,8 @@ int latest_run(struct latest *l, struct call_key *k, const struct call_record *r
                struct error *e)
 {
     int rc = l->is_open ? 0 : open_key(l, k, e);
-    for (uint32_t i = 0; i < k->count && rc == 0; i++) {
-        const struct call_record *r = &records[k->first + i];
-        struct entry entry = write_entry(&l->scratch, r);
-        rc = add_entry(l, k->key, &entry, r->input == 0, true, e);
-    }
-    return rc == 0 && k->is_complete ? close_key(l, k, e) : rc;
+    rc = rc == 0 ? add_records(l, k, records + k->first, false, e) : rc;
+    return rc == 0 && k->is_complete ? close_key(l, k, records + k->first, e) : rc;
 }
 
 static void watch_state(struct join_watch *w, struct slice key, struct slice stored)

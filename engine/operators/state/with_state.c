@@ -35,7 +35,7 @@
 
 #define RECORDS_MAX     LIMIT_CHUNK_RECORDS_MAX /* collected at once, like the next two */
 #define KEYS_MAX        STAGE_CHUNK_GROUPS_MAX
-#define BYTES_WANTED    (256 * KIB) /* of records, which then stay in the processor's cache */
+#define BYTES_WANTED    (64 * KIB) /* of records, which then stay in the processor's cache */
 #define VALUE_BYTES_MAX (LIMIT_STATE_VALUE_BYTES_MAX + TIMERS_NAMED_BYTES_MAX + KIB)
 #define SMALL_BYTES     KIB /* only a smaller state is written again just to note a later record */
 
