@@ -24,11 +24,21 @@ local function text(b, v)
    end
 end
 
+-- The bounds of the last window, and their text. Most rows have the window of the row before.
+local bounds, bounds_text = ffi.new("double[2]", 0 / 0), abi.new_buffer(256)
+
 local function window(b, first, last, filled)
-   C.mill_json_raw(b, '{"start_ms":', 12)
-   C.mill_json_number(b, first)
-   C.mill_json_raw(b, ',"end_ms":', 10)
-   C.mill_json_number(b, last)
+   if first ~= bounds[0] or last ~= bounds[1] then
+      bounds[0] = 0 / 0 -- this call may be stopped halfway
+      C.mill_buffer_clear(bounds_text)
+      C.mill_json_raw(bounds_text, '{"start_ms":', 12)
+      C.mill_json_number(bounds_text, first)
+      C.mill_json_raw(bounds_text, ',"end_ms":', 10)
+      C.mill_json_number(bounds_text, last)
+      bounds[1] = last
+      bounds[0] = first
+   end
+   C.mill_json_raw(b, C.mill_buffer_data(bounds_text), C.mill_buffer_size(bounds_text))
    if filled then C.mill_json_raw(b, ',"filled":true', 14) end
    C.mill_json_raw(b, "}", 1)
 end

@@ -17,12 +17,19 @@ local M = {}
 function M.reader(value_of)
    local cell, found = ffi.new("struct mill_cell"), ffi.new("struct mill_cell")
    local whole = false
+   local last_name, last_text = false, "" -- several functions often read the same string
 
    local function read(_, name)
+      if last_name and rawequal(name, last_name) then return last_text end
       if not whole and type(name) == "string"
          and C.mill_packed_find(found, cell.ptr, cell.len, name, #name) then
          local kind = found.kind
-         if kind == STRING then return (str(found.ptr, found.len)) end
+         if kind == STRING then
+            last_name = false -- this call may be stopped halfway
+            last_text = str(found.ptr, found.len)
+            last_name = name
+            return last_text
+         end
          if kind == NUMBER then return found.num end
          if kind == EMPTY then return nil end
          if kind == BOOLEAN then return found.len ~= 0 end
@@ -36,7 +43,7 @@ function M.reader(value_of)
       if c.kind ~= PACKED or bit.rshift(ffi.cast(byte, c.ptr)[0], 4) ~= 8 then -- up to 15 members
          return (value_of(c))
       end
-      cell.kind, cell.len, cell.ptr, whole = PACKED, c.len, c.ptr, false
+      cell.kind, cell.len, cell.ptr, whole, last_name = PACKED, c.len, c.ptr, false, false
       return map
    end
 end
