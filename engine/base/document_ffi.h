@@ -7,6 +7,7 @@
 #pragma once
 #pragma GCC visibility push(default)
 
+struct buffer;
 struct mill_cell;
 struct mill_cursor;
 struct mill_documents;
@@ -36,6 +37,11 @@ const struct mill_cell *mill_fields_want(struct mill_fields *f, const char *name
 /* Set the cells, which borrow from the text. A cell is BOXED if its field must be searched: it is
  * new, or the record has escapes or something unusual there. */
 void mill_fields_read(struct mill_fields *f, const char *text, size_t size);
+/* Read the objects of an array. Each gets a row of cells: its text, and then the wanted fields.
+ * @return how many; 0 also if the array is very short, does not fit, has other elements, or has an
+ * unusual form */
+int32_t mill_fields_read_list(struct mill_fields *f, const struct mill_cell *list,
+                              struct mill_cell *cells, uint32_t cells_max);
 
 /* --- fields that travel with their record: data/json/parsed_fields.h --- */
 
@@ -50,6 +56,11 @@ struct mill_parsed {
     uint32_t names_hash;
     const struct mill_cell *columns[MILL_PARSED_MAX];
 };
+
+/* Empty a buffer, and write the list of these fields as a key.
+ * @return false: there are none, one is neither a string nor a Lua number, or the key is too long
+ */
+bool mill_key_of_fields(struct buffer *key, const struct mill_parsed *record);
 
 /* Say that the fields that are wanted so far may come with a record, in that order. */
 void mill_fields_expect(struct mill_fields *f, uint32_t names_hash);

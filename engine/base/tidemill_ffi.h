@@ -429,6 +429,11 @@ uint32_t mill_table_key(struct mill_table *shared, const struct buffer *key);
 /* Return the slot of a key in a pane that begins at pane_ms. */
 uint32_t mill_pane_string(struct mill_table *shared, double pane_ms, const char *s, size_t size);
 uint32_t mill_pane_key(struct mill_table *shared, double pane_ms, const struct buffer *key);
+/* Add a number to the sum of the key `tag s` in a pane, and its time to the key's span, before the
+ * table is sealed.
+ * @param counts  the slot counts its numbers. @return false: the key is too long */
+bool mill_pane_add(struct mill_table *shared, double pane_ms, uint8_t tag, const char *s,
+                   size_t size, double number, double time_ms, bool counts);
 /* Return the slot of such a key's set of different values. @param remembers  the store keeps each
  * value for as long as its pane takes records, so it need not be sent twice */
 uint32_t mill_set_slot(struct mill_table *shared, double pane_ms, const struct buffer *key,
@@ -464,6 +469,9 @@ int mill_shuffle_parsed(struct mill_shuffle *s, const struct buffer *key,
                         const struct mill_parsed *record, double time_ms, uint32_t origin);
 int mill_shuffle_timed(struct mill_shuffle *s, const struct buffer *key, const struct buffer *value,
                        double time_ms, uint32_t origin);
+/* Like mill_shuffle_packed, of `head` and then a record as msgpack. `head` is spoilt. */
+int mill_shuffle_wrapped(struct mill_shuffle *s, const struct buffer *key, struct buffer *head,
+                         const struct mill_parsed *record, uint32_t origin);
 
 /* Begin a record for a join: its time, and until when it may meet others. Msgpack follows. */
 void mill_join_begin(struct buffer *value, double time_ms, double until_ms);

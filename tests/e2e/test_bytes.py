@@ -66,6 +66,8 @@ def make_changed_streams():
           f':key_by({{ "n", "t" }})@{SHOW}'
           for sides in ("v.left, { r = v.right }", "v.left, v.right", "v.right, { l = v.left.a }")),
         f':key_by("n"){KEPT}:values():key_by("c")@{SHOW}',
+        f':key_by("n"){KEPT}:values():key_by({{ "c", "a" }})@{SHOW}',
+        ':key_by({ "a", "c" })@:tumbling("5s"):sum("b")',
         f':key_by("n"){KEPT}:values():key_by(function(e) return e.a end)@:group_by_key()',
     ]
 

@@ -278,7 +278,7 @@ void join_keep_match(struct join_keep *k, struct join_record *r)
 
 /* --- writing parts --- */
 
-static struct join_part no_part(uint8_t side)
+static inline struct join_part no_part(uint8_t side)
 {
     struct join_part p = {.side = side};
     join_part_clear(&p);
@@ -293,8 +293,8 @@ static void widen(const struct join_keep *k, struct join_part *p, const struct j
     p->count++;
     p->from_ms = r->time_ms < p->from_ms ? r->time_ms : p->from_ms;
     p->to_ms = r->time_ms > p->to_ms ? r->time_ms : p->to_ms;
-    p->least_ms = fmin(p->least_ms, r->until_ms);
-    p->last_ms = fmax(p->last_ms, r->until_ms);
+    p->least_ms = r->until_ms < p->least_ms ? r->until_ms : p->least_ms;
+    p->last_ms = r->until_ms > p->last_ms ? r->until_ms : p->last_ms;
     p->lonely_ms = is_lonely ? fmin(p->lonely_ms, r->until_ms) : p->lonely_ms;
 }
 

@@ -1,7 +1,5 @@
 #include "operators/joins/join_parts.h"
 
-#include <math.h>
-
 #include "base/check.h"
 
 #define PIECE_TAG 0xfe /* no encoded key begins with it */
@@ -60,13 +58,6 @@ int join_parts_spill(struct join_parts *s, struct join_part *p, struct slice rec
     p->is_spilled = true;
     p->offset = s->spill.size;
     return rc == 0 ? spill_write(&s->spill, records.data, records.size, e) : rc;
-}
-
-void join_part_clear(struct join_part *p)
-{
-    p->size = p->count = 0;
-    p->least_ms = p->lonely_ms = p->from_ms = (double)INFINITY;
-    p->last_ms = p->to_ms = -(double)INFINITY;
 }
 
 void join_parts_remove(struct join_parts *s, struct join_part *p)

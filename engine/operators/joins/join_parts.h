@@ -8,6 +8,8 @@
  */
 #pragma once
 
+#include <math.h>
+
 #include "base/spill.h"
 #include "operators/joins/join_kept.h"
 #include "pipeline/stage/types/state_map.h"
@@ -36,4 +38,9 @@ int join_parts_end(struct join_parts *s, struct join_header *h, struct buffer *s
                    struct error *e);
 
 /** Make the count and the bounds of a part those of no record. */
-void join_part_clear(struct join_part *p);
+static inline void join_part_clear(struct join_part *p)
+{
+    p->size = p->count = 0;
+    p->least_ms = p->lonely_ms = p->from_ms = (double)INFINITY;
+    p->last_ms = p->to_ms = -(double)INFINITY;
+}

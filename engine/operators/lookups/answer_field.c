@@ -5,7 +5,9 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/json/json_read.h"
 #include "pipeline/data/json/json_scan.h"
+#include "pipeline/data/json/parsed_fields.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 
@@ -81,6 +83,50 @@ static void add_other_members(struct answer_field *f, struct slice text)
     }
 }
 
+/* Append the answer, and the closing brace. @return the answer's JSON */
+static struct slice end_record(struct answer_field *f, struct slice answer)
+{
+    size_t from = f->result.size;
+    if (answer.size > 0) {
+        struct mill_cell cell = cell_of_msgpack(answer);
+        add(f, ",", f->result.data[f->result.size - 1] != '{');
+        add(f, f->quoted.data, f->quoted.size);
+        add(f, ":", 1);
+        from = f->result.size;
+        cell_add_json(&cell, &f->result);
+    }
+    add(f, "}", 1);
+    return (struct slice){f->result.data + from, f->result.size - 1 - from};
+}
+
+static bool lacks_field(struct slice parsed)
+{
+    const struct parsed_field *own = (const struct parsed_field *)parsed.data;
+    return parsed.size > 0 && own->kind == MILL_EMPTY && own->known == 0;
+}
+
+/* The record's fields stay where they are, so their cells hold, and the answer is one more. */
+static struct mill_cell add_to_parsed(struct answer_field *f, struct slice text,
+                                      struct slice parsed, struct slice answer)
+{
+    add(f, parsed.data, parsed.size);
+    struct mill_cell own = {.kind = MILL_EMPTY};
+    if (answer.size == 0) {
+        add(f, text.data, text.size);
+    } else {
+        add_all_members(f, text);
+        struct slice json = end_record(f, answer);
+        bool is_plain = json.data[0] == '"' ? memchr(json.data, '\\', json.size) == NULL
+                                            : !json_is_blank(json.data[0]);
+        own = is_plain ? json_plain_cell(json) : (struct mill_cell){.kind = MILL_BOXED};
+    }
+    text = (struct slice){f->result.data + parsed.size, f->result.size - parsed.size};
+    parsed_field_set((struct parsed_field *)f->result.data, &own, text);
+    struct mill_cell record = cell_bytes(MILL_RECORD, text);
+    record.known = (uint16_t)parsed.size;
+    return record;
+}
+
 static struct mill_cell set_in_record(struct answer_field *f, struct slice text,
                                       struct slice answer)
 {
@@ -93,14 +139,7 @@ static struct mill_cell set_in_record(struct answer_field *f, struct slice text,
     } else {
         return cell_bytes(MILL_RECORD, text);
     }
-    if (answer.size > 0) {
-        struct mill_cell cell = cell_of_msgpack(answer);
-        add(f, ",", f->result.data[f->result.size - 1] != '{');
-        add(f, f->quoted.data, f->quoted.size);
-        add(f, ":", 1);
-        cell_add_json(&cell, &f->result);
-    }
-    add(f, "}", 1);
+    (void)end_record(f, answer);
     return cell_bytes(MILL_RECORD, buffer_slice(&f->result));
 }
 
@@ -162,7 +201,8 @@ static void add_typed(struct answer_field *f, struct slice answer)
     }
 }
 
-struct mill_cell answer_field_set(struct answer_field *f, struct slice value, struct slice answer)
+struct mill_cell answer_field_set(struct answer_field *f, struct slice value, struct slice parsed,
+                                  struct slice answer)
 {
     if (f->decimal_count > 0 && answer.size > 0) {
         buffer_clear(&f->typed);
@@ -172,7 +212,8 @@ struct mill_cell answer_field_set(struct answer_field *f, struct slice value, st
     buffer_clear(&f->result);
     struct slice text = msgpack_record(value);
     if (text.data != NULL) {
-        return set_in_record(f, text, answer);
+        return lacks_field(parsed) ? add_to_parsed(f, text, parsed, answer)
+                                   : set_in_record(f, text, answer);
     }
     uint8_t first = (uint8_t)value.data[0];
     if (first == MSGPACK_NIL) {

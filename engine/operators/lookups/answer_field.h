@@ -27,6 +27,8 @@ void answer_field_deinit(struct answer_field *f);
  * Set the field in a record or a map, replacing a field of that name. Nil stays nil. Any other
  * value v becomes {value = v, NAME = answer}.
  * @param value, answer  msgpack. An empty answer leaves the field out
- * @return borrowed from `value`, or until the next call
+ * @param parsed  empty, or the parsed fields of a record, of which this field is the first
+ * @return borrowed from `value`, or until the next call. A record may have parsed fields
  */
-struct mill_cell answer_field_set(struct answer_field *f, struct slice value, struct slice answer);
+struct mill_cell answer_field_set(struct answer_field *f, struct slice value, struct slice parsed,
+                                  struct slice answer);

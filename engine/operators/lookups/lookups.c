@@ -46,8 +46,9 @@
 
 struct listed_record {
     const char *bytes; /* in a worker's shuffle */
-    uint32_t size : 31;
-    uint32_t is_found : 1; /* its key was known before this run */
+    uint32_t size;
+    uint8_t parsed_size; /* as in its entry */
+    bool is_found;       /* its key was known before this run */
     /* The key's number among the known keys; 0: the record has no key. Until a key that was not
      * found is collected: the lower half of its hash. */
     uint32_t key;
@@ -93,6 +94,7 @@ struct giving {
     struct answer_field field;
     uint64_t number; /* of the next record */
     uint64_t portion_end;
+    struct slice parsed; /* fields of the next record; only listed records have them */
 };
 
 static int open_lookup(const struct graph_stage *stage, const struct stage_server_options *options,
@@ -205,8 +207,10 @@ static int list_records(struct lookup *l, struct error *e)
         uint32_t i = (uint32_t)l->count;
         struct slice bytes = bytes_of(&records);
         l->records = memory_room(l->records, i, &l->record_capacity, sizeof *l->records);
-        l->records[i] = (struct listed_record){
-            .bytes = bytes.data, .size = bytes.size & INT32_MAX, .from = carried_by(&records)};
+        l->records[i] = (struct listed_record){.bytes = bytes.data,
+                                               .size = (uint32_t)bytes.size,
+                                               .parsed_size = (uint8_t)records.entry->parsed_size,
+                                               .from = carried_by(&records)};
     }
     return rc;
 }
@@ -426,9 +430,14 @@ static void add_record(struct giving *to, struct slice bytes, struct outcome out
         cell = cell_of_msgpack(value);
     } else {
         outcome.bytes.size = outcome.kind == OUTCOME_FOUND ? outcome.bytes.size : 0;
-        cell = answer_field_set(&to->field, value, outcome.bytes);
+        cell = answer_field_set(&to->field, value, to->parsed, outcome.bytes);
     }
-    stage_chunk_add_cell(c, &cell, true);
+    bool has_parsed = cell.kind == MILL_RECORD && cell.known > 0;
+    if (has_parsed) {
+        cell.ptr =
+            arena_copy(&c->h->arena, cell.ptr - cell.known, cell.known + cell.len) + cell.known;
+    }
+    stage_chunk_add_cell(c, &cell, !has_parsed);
 }
 
 /* @return 1, or an error */
@@ -483,10 +492,12 @@ static int give_listed(struct giving *to, uint64_t end, struct error *e)
     while (rc == 0 && to->number < end) {
         const struct listed_record *r = &to->l->records[to->number];
         if (to->number + 2 * AHEAD < end) {
+            __builtin_prefetch(r[AHEAD].bytes - r[AHEAD].parsed_size);
             __builtin_prefetch(r[AHEAD].bytes);
             __builtin_prefetch(r[AHEAD].bytes + r[AHEAD].size - 1);
             known_keys_expect_outcome(&to->l->known, r[2 * AHEAD].key, r[AHEAD].key);
         }
+        to->parsed = (struct slice){r->bytes - r->parsed_size, r->parsed_size};
         rc = give(to, (struct slice){r->bytes, r->size}, r->from,
                   r->key == 0 ? no_outcome : known_keys_outcome(&to->l->known, r->key), e);
     }

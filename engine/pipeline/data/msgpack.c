@@ -159,6 +159,11 @@ static inline void add_extension_head(struct buffer *b, size_t size, unsigned ty
     }
 }
 
+void msgpack_add_record_head(struct buffer *b, uint32_t size)
+{
+    add_extension_head(b, size, MSGPACK_RECORD);
+}
+
 void mill_pack_record(struct buffer *b, const char *json, size_t size)
 {
     if (size > UINT32_MAX) {

@@ -64,6 +64,8 @@ bool msgpack_is_sum(struct slice value);
 /** The text of a record; data is NULL for any other value. @param value one whole value */
 struct slice msgpack_record(struct slice value);
 
+/** Appends what comes before the JSON in a MSGPACK_RECORD extension. */
+void msgpack_add_record_head(struct buffer *b, uint32_t size);
 /** Appends a string whose bytes are a MSGPACK_RECORD extension with this JSON. */
 void msgpack_add_packed_record(struct buffer *b, struct slice json);
 

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/parsed_fields.h"
+#include "pipeline/data/msgpack.h"
 #include "pipeline/data/numbers.h"
 
 #define KEPT_ENTRIES   1024 /* a lane keeps room for so many, however few an epoch had */
@@ -196,7 +197,8 @@ static inline uint16_t group_of_key(const struct mill_shuffle *s, struct slice k
                                       : key_group_of(hash_key(key.data, key.size));
 }
 
-/* Append a record of the running chunk. The caller writes its parsed fields. */
+/* Append a record of the running chunk. The caller writes its parsed fields, and its bytes if
+ * the cell has only their size. */
 __attribute__((always_inline)) static inline struct shuffle_entry *
 append_record(struct mill_shuffle *s, struct slice key, struct mill_cell cell, uint8_t parsed_size,
               uint32_t index)
@@ -220,7 +222,7 @@ append_record(struct mill_shuffle *s, struct slice key, struct mill_cell cell, u
     entry->time_ms = 0;
     if (has_bytes) {
         entry->cell.ptr = room_after_key(entry) + parsed_size;
-        memory_put(room_after_key(entry) + parsed_size, cell.ptr, cell.len);
+        memory_put(room_after_key(entry) + parsed_size, cell.ptr, cell.ptr != NULL ? cell.len : 0);
     }
     if (!s->has_elements) { /* an element's place is in its key */
         shuffle_locate(s, index, entry);
@@ -354,6 +356,23 @@ int mill_shuffle_parsed(struct mill_shuffle *s, const struct buffer *key,
         append_record(s, buffer_slice(key), cell, parsed_fields_size(record->count), origin);
     parsed_fields_write(record, room_after_key(entry));
     shuffle_entry_set_time(entry, time_ms);
+    return 0;
+}
+
+int mill_shuffle_wrapped(struct mill_shuffle *s, const struct buffer *key, struct buffer *head,
+                         const struct mill_parsed *record, uint32_t origin)
+{
+    msgpack_add_record_head(head, record->size);
+    size_t size = head->size + record->size;
+    struct mill_cell cell = {.kind = MILL_PACKED, .len = (uint32_t)size};
+    int rc = head->failed || size > head->max ? MILL_ELIMIT : make_room_for(s, &cell);
+    if (rc != 0) {
+        return rc;
+    }
+    uint8_t parsed_size = parsed_fields_size(record->count);
+    char *room = room_after_key(append_record(s, buffer_slice(key), cell, parsed_size, origin));
+    parsed_fields_write(record, room);
+    memcpy(mempcpy(room + parsed_size, head->data, head->size), record->text, record->size);
     return 0;
 }
 

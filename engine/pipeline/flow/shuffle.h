@@ -43,7 +43,7 @@
 #define ELEMENT_PLACE_BYTES 32
 
 /** A shuffle with a common budget has its bytes_max divided by this as a reserve. */
-#define SHUFFLE_RESERVE_DIVISOR 4
+#define SHUFFLE_RESERVE_DIVISOR 8
 
 /** How the number of a record in its chunk becomes an origin. */
 struct shuffle_origin {

@@ -25,8 +25,8 @@ struct shuffle_entry {
     uint64_t origin;                /**< place in the block: a record's offset, or its number */
     struct input_position position; /**< of a record; sorts before `origin` */
     struct mill_cell cell;          /**< NUMBER (len: values in it), STRING, PACKED or RECORD */
-    /** Bytes just before a RECORD's text that hold some of its fields (data/json/parsed_fields.h).
-     * Whoever sets another `cell` sets this to 0. */
+    /** Bytes just before the cell's that hold some fields of the record in it
+     * (data/json/parsed_fields.h). Whoever sets another `cell` sets this to 0. */
     __extension__ uint64_t parsed_size : 8;
     __extension__ uint64_t has_time : 1;
     __extension__ uint64_t time_ms : ENTRY_TIME_BITS; /**< the record's event time */

@@ -1,5 +1,6 @@
 #include "pipeline/state/table.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -12,17 +13,20 @@
 #define TABLE_KEYS_MAX  ((uint32_t)1 << 30)
 #define TABLE_SLOTS_MIN 512
 #define GOLDEN_RATIO    UINT64_C(0x9e3779b97f4a7c15)
-#define STALE_KEYS_MIN  4096 /* fewer stay in the processor's cache */
+#define CACHED_KEYS_MAX 4096 /* fewer stay in the processor's cache */
 #define WAITING_MAX     64
 #define WAITING_BYTES   (16 * KIB) /* and one more element */
 
-/* Elements of sets that are not in the table yet. A lookup in a large table waits for memory three
- * times. Many lookups at once share those waits. */
+/* Elements of sets, or numbers of sums, that are not in the table yet. A lookup in a large table
+ * waits for memory three times. Many lookups at once share those waits. */
 struct table_waiting {
+    bool has_sets;
+    bool counts; /* as for mill_pane_add */
     uint32_t count;
     uint64_t hashes[WAITING_MAX];
     struct waiting_element {
         double time_ms;
+        double number;
         uint32_t set;
         uint32_t size;
     } elements[WAITING_MAX];
@@ -129,24 +133,33 @@ uint16_t pane_header_group(const char *header)
     return bytes_get_u16(header + 6);
 }
 
+/* Append a key in a pane. @return its hash in the table */
+static inline uint64_t append_pane_key(struct buffer *b, double pane_ms, uint8_t tag,
+                                       struct slice payload)
+{
+    uint64_t hash = hash_tagged(tag, payload.data, payload.size);
+    int rc = buffer_reserve(b, PANE_HEADER_BYTES + 1 + payload.size);
+    check(rc == 0 && pane_ms >= 0);
+    char *key = b->data + b->size;
+    b->size += PANE_HEADER_BYTES + 1 + payload.size;
+    pane_header_put(key, (uint64_t)pane_ms, key_group_of(hash));
+    key[PANE_HEADER_BYTES] = (char)tag;
+    memcpy(key + PANE_HEADER_BYTES + 1, payload.data, payload.size);
+    uint64_t of_pane = (uint64_t)pane_ms * GOLDEN_RATIO;
+    return hash + (of_pane ^ of_pane >> 32);
+}
+
 static uint32_t pane_slot(struct table *t, double pane_ms, uint8_t tag, const void *payload,
                           size_t size)
 {
-    check(t->panes != TABLE_KEYS && pane_ms >= 0);
+    check(t->panes != TABLE_KEYS);
     if (size + 1 > LIMIT_KEY_BYTES_MAX) {
         return 0;
     }
-    uint64_t hash = hash_tagged(tag, payload, size);
     t->pane_key.size = 0;
-    int rc = buffer_reserve(&t->pane_key, PANE_HEADER_BYTES + 1 + size);
-    check(rc == 0);
-    char *key = t->pane_key.data;
-    pane_header_put(key, (uint64_t)pane_ms, key_group_of(hash));
-    key[PANE_HEADER_BYTES] = (char)tag;
-    memcpy(key + PANE_HEADER_BYTES + 1, payload, size);
-    uint64_t of_pane = (uint64_t)pane_ms * GOLDEN_RATIO;
-    return add_slot(t, hash + (of_pane ^ of_pane >> 32), (uint8_t)key[0], key + 1,
-                    PANE_HEADER_BYTES + size);
+    uint64_t hash = append_pane_key(&t->pane_key, pane_ms, tag, (struct slice){payload, size});
+    const char *key = t->pane_key.data;
+    return add_slot(t, hash, (uint8_t)key[0], key + 1, PANE_HEADER_BYTES + size);
 }
 
 void table_begin_element(struct table *t, double pane_ms, struct slice key)
@@ -323,7 +336,74 @@ void table_seal_sums(struct table *t)
     }
 }
 
-/* --- sets --- */
+/* --- values that wait for their slots --- */
+
+static struct table_waiting *waiting_of(struct table *t)
+{
+    if (t->waiting == NULL) {
+        t->waiting = memory_zero(1, sizeof *t->waiting);
+        buffer_init(&t->waiting->keys, WAITING_BYTES + ELEMENT_KEY_BYTES_MAX);
+    }
+    return t->waiting;
+}
+
+/* @param element  its key is the last one of t->waiting->keys */
+static inline void let_wait(struct table *t, uint64_t hash, struct waiting_element element)
+{
+    struct table_waiting *w = t->waiting;
+    w->hashes[w->count] = hash;
+    w->elements[w->count++] = element;
+    if (w->count == WAITING_MAX || w->keys.size > WAITING_BYTES) {
+        table_add_waiting(t);
+    }
+}
+
+/* As the loops of api/stages/folds.lua do it: the slot has the whole numbers, while a double holds
+ * their sum exactly. */
+static inline void add_number(struct table *t, uint32_t slot, const struct waiting_element *added,
+                              bool counts)
+{
+    struct mill_slot *s = &t->shared.slots[slot];
+    double number = added->number;
+    bool is_new = s->kind == MILL_EMPTY;
+    if (is_new) {
+        *s = (struct mill_slot){.kind = MILL_NUMBER};
+        mill_table_touch(&t->shared, slot);
+    }
+    if (fabs(s->num + number) < 0x1p53 && (double)(int64_t)number == number) {
+        s->num = is_new ? number : s->num + number;
+        s->count += is_new || counts;
+    } else {
+        s->count++;
+        mill_sum_number(mill_table_sum(&t->shared, slot), number);
+    }
+    if (t->panes >= TABLE_TIMES) {
+        struct mill_span *span = &t->shared.spans[slot];
+        span->first_ms =
+            is_new || added->time_ms < span->first_ms ? added->time_ms : span->first_ms;
+        span->last_ms = is_new || added->time_ms > span->last_ms ? added->time_ms : span->last_ms;
+    }
+}
+
+/* NOLINTNEXTLINE(readability-function-size): a trace passes texts as pointer and size */
+bool mill_pane_add(struct mill_table *shared, double pane_ms, uint8_t tag, const char *s,
+                   size_t size, double number, double time_ms, bool counts)
+{
+    struct table *t = (struct table *)shared;
+    if (size + 1 > LIMIT_KEY_BYTES_MAX) {
+        return false;
+    }
+    struct waiting_element added = {time_ms, number,
+                                    .size = PANE_HEADER_BYTES + 1 + (uint32_t)size};
+    if (t->keys.count < CACHED_KEYS_MAX) {
+        add_number(t, pane_slot(t, pane_ms, tag, s, size), &added, counts);
+        return true;
+    }
+    struct table_waiting *w = waiting_of(t);
+    w->counts = counts;
+    let_wait(t, append_pane_key(&w->keys, pane_ms, tag, (struct slice){s, size}), added);
+    return true;
+}
 
 uint32_t mill_set_slot(struct mill_table *shared, double pane_ms, const struct buffer *key,
                        bool remembers)
@@ -332,10 +412,7 @@ uint32_t mill_set_slot(struct mill_table *shared, double pane_ms, const struct b
     if (key->failed || key->size == 0) {
         return 0;
     }
-    if (t->waiting == NULL) {
-        t->waiting = memory_zero(1, sizeof *t->waiting);
-        buffer_init(&t->waiting->keys, WAITING_BYTES + ELEMENT_KEY_BYTES_MAX);
-    }
+    waiting_of(t)->has_sets = true;
     t->remembers = remembers;
     table_begin_element(t, pane_ms, buffer_slice(key));
     struct slice set = buffer_slice(&t->pane_key);
@@ -369,11 +446,16 @@ void table_add_waiting(struct table *t)
     keyset_prefetch(&t->keys, w->hashes, w->count, likely);
     for (uint32_t i = 0; i < w->count; i++) {
         __builtin_prefetch(&t->shared.slots[likely[i]]);
+        __builtin_prefetch(t->panes >= TABLE_TIMES ? &t->shared.spans[likely[i]] : NULL);
     }
     const char *key = w->keys.data;
     for (uint32_t i = 0; i < w->count; key += w->elements[i++].size) {
         uint32_t slot = add_slot(t, w->hashes[i], (uint8_t)*key, key + 1, w->elements[i].size - 1);
-        note_element(t, slot, &w->elements[i]);
+        if (w->has_sets) {
+            note_element(t, slot, &w->elements[i]);
+        } else {
+            add_number(t, slot, &w->elements[i], w->counts);
+        }
     }
     w->count = 0;
     buffer_clear(&w->keys);
@@ -391,12 +473,9 @@ static bool add_to_set(struct table *t, uint32_t set, double time_ms, uint8_t ta
     rc = rc == 0 ? buffer_append_byte(&w->keys, tag) : rc;
     rc = rc == 0 ? buffer_append(&w->keys, payload.data, payload.size) : rc;
     check(rc == 0);
-    w->hashes[w->count] = hash_bytes_seeded(payload.data, payload.size, t->keys.hashes[set] + tag);
-    w->elements[w->count++] =
-        (struct waiting_element){time_ms, set, owner->size + 1 + (uint32_t)payload.size};
-    if (w->count == WAITING_MAX || w->keys.size > WAITING_BYTES) {
-        table_add_waiting(t);
-    }
+    let_wait(t, hash_bytes_seeded(payload.data, payload.size, t->keys.hashes[set] + tag),
+             (struct waiting_element){time_ms, .set = set,
+                                      .size = owner->size + 1 + (uint32_t)payload.size});
     return true;
 }
 
@@ -439,8 +518,9 @@ void table_forget_keys(struct table *t)
 static bool has_stale_keys(const struct table *t)
 {
     uint32_t stale = t->keys.count > t->touched_count ? t->keys.count - t->touched_count : 0;
-    return t->panes != TABLE_KEYS && t->waiting == NULL && t->touched_count > 0 &&
-           stale >= STALE_KEYS_MIN && stale > t->touched_count / 2;
+    bool has_sets = t->waiting != NULL && t->waiting->has_sets;
+    return t->panes != TABLE_KEYS && !has_sets && t->touched_count > 0 &&
+           stale >= CACHED_KEYS_MAX && stale > t->touched_count / 2;
 }
 
 void table_clear(struct table *t)

@@ -69,7 +69,7 @@ struct table {
     uint32_t generation;    /**< changes when keys were forgotten */
     uint32_t round;         /**< changes when it is cleared */
     bool remembers; /**< slots are elements of sets, and keep their values when it is cleared */
-    struct table_waiting *waiting; /**< elements of sets; NULL: it has no sets */
+    struct table_waiting *waiting; /**< values without a slot yet, or NULL */
     enum table_panes panes;
     struct buffer pane_key; /**< of the key that is looked up */
     uint32_t best_count;    /**< how many best records a slot keeps; or 0: flow/ranks.h */
@@ -87,7 +87,7 @@ uint32_t table_slot(struct table *t, uint64_t hash, uint8_t tag, const void *pay
 /** Begin the key of an element in t->pane_key; the caller appends what tells the element apart. */
 void table_begin_element(struct table *t, double pane_ms, struct slice key);
 
-/** Elements of sets get their slots a little later than they come. Call this before sealing. */
+/** Elements of sets and numbers of sums may get their slots later. Call this before sealing. */
 void table_add_waiting(struct table *t);
 
 /** Give a slot that was touched its value as bytes (kind STRING, PACKED or RECORD); they are

@@ -63,6 +63,8 @@ local function make_walk(walk)
    end
 end
 
+M.ipairs = make_walk(walk_list)
+
 local function make_string()
    local lib = merged(string)
    lib.dump = nil
@@ -239,7 +241,7 @@ function M.make(spec, mill)
    for _, name in ipairs(SAFE) do env[name] = _G[name] end
    env._G = env
    env.next, env.pairs = traversal.next, make_walk(walk_members)
-   env.ipairs = make_walk(walk_list)
+   env.ipairs = M.ipairs
    env.bit = merged(bit)
    env.coroutine = merged(coroutine)
    env.table = merged(table)

@@ -14,7 +14,8 @@
 ---                give them to values.key and values.pack (compile/bytes.lua); "keys": that holds
 ---                only of the key
 ---     parsed     if its loops get records with their parsed fields (compile/parsed.lua): "reads",
----                or "passes" if the records go on to later operators
+---                or "passes" if the records go on to later operators. The field that its node
+---                names in `sets_field` comes first
 ---     kept_fields  function(node, readers): the fields that it must keep of the changing rows of
 ---                each input (compile/kept_fields.lua)
 ---     make_call  function(linker, node): makes the function that C calls with a whole batch

@@ -2,7 +2,7 @@
 --- them there is to write them (`takes_bytes`, api/stages.lua). The last operator before it makes
 --- them (values/encoded.lua), in place of
 ---
----   * the string of a field that is the key
+---   * the string of a field that is the key, or the list of several fields
 ---   * the table of a constructor or of mill.pick (objects.lua)
 ---   * the keys and elements of a window's lists, if its function returns the list as it came
 ---
@@ -20,6 +20,7 @@ local ffi, C = abi.ffi, abi.C
 local NUMBER, STRING, PACKED = abi.NUMBER, abi.STRING, abi.PACKED
 local band, IS_EXACT = bit.band, abi.IS_EXACT
 local KEY_MAX = 64 * 2 ^ 10 -- LIMIT_KEY_BYTES_MAX
+local FIELDS_MAX = 16 -- MILL_PARSED_MAX
 
 local M = {}
 
@@ -70,6 +71,21 @@ local function kept_key_reader(w, node, name)
    end, "read")
 end
 
+--- Name a function(v) that gives a list of fields as a key; nil unless they are parsed already, and
+--- each is a string or a Lua number.
+local function list_key_reader(w, node, names)
+   return w:made("list_key" .. node.id, node, function()
+      local key, b = encoded.whole(), abi.new_buffer(KEY_MAX)
+      local parsed_of = views.parser { hash = 0, unpack(names) }
+      local function read(v)
+         if not (views.is_view(v) and C.mill_key_of_fields(b, parsed_of(v))) then return nil end
+         key.ptr, key.len = C.mill_buffer_data(b), C.mill_buffer_size(b)
+         return key
+      end
+      return { read = read }
+   end, "read")
+end
+
 local function new_view(w) return ("view(%s, generation)"):format(w.origin) end
 
 --- Finish the branch for keys that need the script's function. Any other key shows that the field
@@ -92,16 +108,24 @@ local function key_field(node)
       or summary.may_optimize(node) and constructors.returned_field(node.fn)
 end
 
+--- The code that reads the key of a key_by from the cells of the record; nil if there is none.
+local function key_reading(w, node, is_own)
+   local name, names = key_field(node), field_names.of(node.fn)
+   if name and is_own then return ("%s(%s)"):format(key_reader(w, node, name), w.origin) end
+   if name then return ("%s(%s)"):format(kept_key_reader(w, node, name), w.value) end
+   if #names == 0 or #names > FIELDS_MAX then return nil end
+   return ("%s(%s)"):format(list_key_reader(w, node, names), is_own and new_view(w) or w.value)
+end
+
 local writers = {}
 
 function writers.key_by(w, node, write)
    local is_own, value = w.value == w.own_view, w.value
-   local name = not w.keyed and (is_own or w.stage) and key_field(node)
-   if not name then return false end
+   local reading = not w.keyed and (is_own or w.stage) and key_reading(w, node, is_own)
+   if not reading then return false end
    local k = w:fresh("k")
    w:enter(node)
-   w:add("local %s = %s(%s) if not %s then", k,
-      (is_own and key_reader or kept_key_reader)(w, node, name), is_own and w.origin or value, k)
+   w:add("local %s = %s if not %s then", k, reading, k)
    write_other_keys(w, node, write, k)
    w:set_pair(k, is_own and new_view(w) or value)
    return true

@@ -8,6 +8,7 @@
 --- computed at all: C writes them from the field's column (engine/pipeline/data/members.c). The
 --- script's function may return a key before the object.
 local bytecode = require "tidemill.analysis.bytecode"
+local element_loops = require "tidemill.compile.element_loops"
 local flow = require "tidemill.analysis.flow"
 local jutil = require "jit.util"
 local records = require "tidemill.values.records"
@@ -337,8 +338,8 @@ function M.find(f, of_view, is_pair)
    if not compute then return nil end
    table.sort(self.members, function(a, b) return a.name < b.name end)
    return {
-      members = self.members, count = self.count, compute = compute, names = self.names,
-      key_field = key_field,
+      members = self.members, count = self.count, compute = element_loops.rewrite(compute),
+      names = self.names, key_field = key_field,
    }
 end
 

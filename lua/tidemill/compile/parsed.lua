@@ -43,6 +43,7 @@ end
 ---@param summary_of fun(f: any): tidemill.Summary
 local function add_from(names, node, summary_of)
    if node.gets_batches then return end
+   if node.sets_field then names[node.sets_field] = true end
    add_read(names, node.fn, summary_of)
    for _, part in ipairs(node.parts or {}) do add_read(names, part.fn, summary_of) end
    for _, f in ipairs(node.other_fns or {}) do add_read(names, f, summary_of) end
@@ -55,11 +56,15 @@ end
 ---@param summary_of fun(f: any): tidemill.Summary
 ---@return tidemill.ParsedFields
 function M.fields_of(node, summary_of)
-   local names = {}
+   local names, first = {}, nil
    if node.job and stages.of(node).parsed and summary.may_optimize(node) then
       add_from(names, node, summary_of)
+      first = node.sets_field
    end
-   local list = { unpack(collections.sorted_keys(names), 1, FIELDS_MAX) }
+   local list = { first }
+   for _, name in ipairs(collections.sorted_keys(names)) do
+      if name ~= first and #list < FIELDS_MAX then list[#list + 1] = name end
+   end
    local text = table.concat(list, "\0")
    list.hash = abi.C.mill_hash(text, #text) % 2 ^ 31
    return list

@@ -75,9 +75,11 @@ end
 --- Let instructions give their register A a constant value, whatever they gave it before.
 ---@param f function
 ---@param constants {ins: tidemill.Instruction, name: string, value: any}[] tracebacks show the name
+---@param changes table? further ones, as for M.rewrite
 ---@return function? nil if this cannot be done
-function M.load_constants(f, constants)
-   local code, count, changes = dumps.of(f), debug.getinfo(f, "u").nups, {}
+function M.load_constants(f, constants, changes)
+   changes = changes or {}
+   local code, count = dumps.of(f), debug.getinfo(f, "u").nups
    local has_names = code and dumps.find_pieces(code).upvalue_names
    if not has_names or count + #constants > UPVALUES_MAX then return nil end
    for i, constant in ipairs(constants) do

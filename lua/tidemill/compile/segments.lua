@@ -10,6 +10,7 @@ local values = require "tidemill.values.values"
 local codegen = require "tidemill.compile.codegen"
 local inner_loops = require "tidemill.compile.inner_loops"
 local ledgers = require "tidemill.compile.ledgers"
+local element_loops = require "tidemill.compile.element_loops"
 local letters = require "tidemill.compile.letters"
 local objects = require "tidemill.compile.objects"
 local parsed = require "tidemill.compile.parsed"
@@ -83,7 +84,16 @@ end
 ---@param node table
 ---@return tidemill.ParsedFields
 function Linker:parsed_fields(node)
-   return parsed.fields_of(node, self.summary_of)
+   self.parsed[node] = self.parsed[node] or parsed.fields_of(node, self.summary_of)
+   return self.parsed[node]
+end
+
+--- What a loop calls in place of one of a node's functions.
+---@param node table
+---@param f function?
+---@return function?
+function Linker.callable(node, f)
+   return summary.may_optimize(node) and element_loops.rewrite(f) or f
 end
 
 --- Makes a function that puts a value with an encoded key into a stage's shuffle.
@@ -155,7 +165,7 @@ function link.saved(self, _, _, segment)
    return self.saved[segment.id]
 end
 
-link["function"] = function(_, what) return what.node.fn end
+link["function"] = function(self, what) return self.callable(what.node, what.node.fn) end
 
 function link.runtime(self, _, name) return self.runtime[name] end
 
@@ -245,7 +255,7 @@ local function new_linker(plan, host)
    plan.story = host.story and require "tidemill.compile.story"
    local self = setmetatable({
       plan = plan, host = host, splitters = {}, tables = {}, tees = {}, saved = {}, made = {},
-      objects = {}, variants = {}, summary_of = summary.new_cache(),
+      objects = {}, variants = {}, parsed = {}, summary_of = summary.new_cache(),
       control = ffi.cast("struct mill_control *", host.control),
       counters = ffi.cast("struct mill_counter *", host.counters),
       heads = ffi.cast("struct mill_counter *", host.heads),

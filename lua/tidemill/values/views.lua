@@ -360,6 +360,32 @@ function M.cell_of(v, name)
    return is_valid and cell_of(v, name) or nil
 end
 
+--- Find a field of a document whose text is the running chunk's.
+local function find_cell(v, name)
+   local text, size, stamp = v.tidemill_text_, v.tidemill_size_, v.tidemill_stamp_
+   if v.tidemill_life_ ~= OF_CHUNK or v.tidemill_row_ + v.tidemill_is_owned_ ~= 0 then
+      return nil
+   end
+   return cell_of(v, name)
+      or C.mill_documents_find(documents, found, text, size, stamp, name, #name) and found.value
+end
+
+--- The text of a field that is an array, without making a list.
+---@param v any
+---@param name string
+---@return ffi.cdata*? cell until the next read; nil unless v is a view of the running chunk
+function M.list_field(v, name)
+   if not is_view(v) or v.tidemill_generation_ ~= hot.lives[OF_CHUNK] then return nil end
+   local c
+   if istype(view_type, v) then
+      local column = columns[name] or column_of(name)
+      c = column and column[v.tidemill_row_]
+   else
+      c = find_cell(v, name)
+   end
+   return c and c.kind == LIST and c or nil
+end
+
 --- The first read of a field in a side table reads it from all rows, so that later reads need no
 --- texts and no new strings. Nested, missing and wrong values are searched in the text each time.
 local function gather(side, name)
@@ -534,40 +560,6 @@ function M.reader(parsed)
    end
 end
 
-local function plain_column(_, name)
-   if not C.mill_records_are_plain(current.records) then return nil end
-   return C.mill_records_field(current.records, name, #name)
-end
-
-local function reader_column(reader, name) return reader.cells[name] or want(reader, name) end
-
---- Make a function that finds a view's text, and the cells that it has for some fields.
----@param parsed tidemill.ParsedFields
----@return fun(v: ffi.cdata*): ffi.cdata* struct mill_parsed, valid until the next call
-function M.parser(parsed)
-   local bare, by_owner = parsed_type(), {} -- an owner of cells: a source's columns, or a reader
-   local function describe(owner, find_column)
-      local record = parsed_type(nil, 0, 0, #parsed, parsed.hash)
-      for i, name in ipairs(parsed) do
-         record.columns[i - 1] = find_column(owner, name)
-         if record.columns[i - 1] == nil then record.count = 0 end
-      end
-      by_owner[owner] = record
-      return record
-   end
-   return function(v)
-      local record = bare
-      if istype(view_type, v) then
-         record = by_owner[columns] or describe(columns, plain_column)
-         record.row = v.tidemill_row_
-      elseif v.tidemill_stamp_ == hot.newest_stamp then
-         record = by_owner[newest_reader] or describe(newest_reader, reader_column)
-      end
-      record.text, record.size = text_of(v)
-      return record
-   end
-end
-
 --- A view of a row of a side table, valid as long as the running chunk.
 ---@param row integer its number
 ---@param side integer the table's number
@@ -685,11 +677,50 @@ local function is_readable(text, size, depth, is_list)
    return true
 end
 
---- Whether to_table() would succeed.
-function M.is_readable(v)
-   local text, size = text_of(v)
+--- Like M.is_readable, right after text_of(v).
+local function has_readable_text(v, text, size)
    return istype(view_type, v) and text_slice.reserved == ROW_IS_READABLE
       or C.mill_json_is_plain(text, size) or is_readable(text, size, 1, false)
+end
+
+--- Whether to_table() would succeed.
+function M.is_readable(v) return (has_readable_text(v, text_of(v))) end
+
+local function plain_column(_, name)
+   if not C.mill_records_are_plain(current.records) then return nil end
+   return C.mill_records_field(current.records, name, #name)
+end
+
+local function reader_column(reader, name) return reader.cells[name] or want(reader, name) end
+
+--- Make a function that finds a view's text, and the cells that it has for some fields.
+---@param parsed tidemill.ParsedFields
+---@return fun(v: ffi.cdata*, if_readable: any?): ffi.cdata*? struct mill_parsed, valid until the
+---   next call. With `if_readable`, it is nil if to_table() would fail
+function M.parser(parsed)
+   local bare, by_owner = parsed_type(), {} -- an owner of cells: a source's columns, or a reader
+   local function describe(owner, find_column)
+      local record = parsed_type(nil, 0, 0, #parsed, parsed.hash)
+      for i, name in ipairs(parsed) do
+         record.columns[i - 1] = find_column(owner, name)
+         if record.columns[i - 1] == nil then record.count = 0 end
+      end
+      by_owner[owner] = record
+      return record
+   end
+   return function(v, if_readable)
+      local record = bare
+      if istype(view_type, v) then
+         record = by_owner[columns] or describe(columns, plain_column)
+         record.row = v.tidemill_row_
+      elseif v.tidemill_stamp_ == hot.newest_stamp then
+         record = by_owner[newest_reader] or describe(newest_reader, reader_column)
+      end
+      local text, size = text_of(v)
+      if if_readable and not has_readable_text(v, text, size) then return nil end
+      record.text, record.size = text, size
+      return record
+   end
 end
 
 --- The table of a record's text.

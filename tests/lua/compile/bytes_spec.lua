@@ -12,7 +12,7 @@ end
 it("a field that is the key becomes no string", function()
    assert.is_true(has("key", ':key_by("a")' .. STATE))
    assert.is_true(has("key", ":key_by(function(e) return e.a end):group_by_key():print()"))
-   assert.is_false(has("key", ':key_by({ "a" })' .. STATE))
+   assert.is_true(has("list_key", ':key_by({ "a", "b" })' .. STATE))
    assert.is_false(has("key", ':map(print):key_by("a")' .. STATE))
    assert.is_false(has("key", ':key_by("a"):filter(print)' .. STATE))
    assert.is_true(has("key", ':key_by("a"):tumbling("1s"):count():print()'))

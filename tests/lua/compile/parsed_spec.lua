@@ -21,6 +21,11 @@ it("a stage that passes records on carries what later steps read", function()
       :key_by("account"):tumbling("1h"):sum("cents"):print()]]))
 end)
 
+it("the field that a stage sets comes first", function()
+   assert.equal("x a k", (fields_of [[
+      :lookup("k", { file = "known.db", query = "SELECT ?", as = "x" }):map("a"):print()]]))
+end)
+
 it("other stages carry nothing", function()
    assert.equal("", (fields_of ':key_by("k"):group_by_key():map_values("a"):print()'))
 end)

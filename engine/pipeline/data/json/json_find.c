@@ -334,7 +334,9 @@ static void forget_gaps(struct mill_fields *f)
 
 struct mill_fields *mill_fields_create(void)
 {
-    return memory_zero(1, sizeof(struct mill_fields));
+    struct mill_fields *f = memory_zero(1, sizeof *f);
+    forget_gaps(f);
+    return f;
 }
 
 void mill_fields_destroy(struct mill_fields *f)
@@ -389,10 +391,10 @@ __attribute__((noinline)) static bool learn_gap(struct mill_fields *f, struct ga
     return true;
 }
 
-static inline void set_kinds(struct mill_fields *f, uint32_t fields, enum mill_kind kind)
+static inline void set_kinds(struct mill_cell *cells, uint32_t fields, enum mill_kind kind)
 {
     for (; fields != 0; fields &= fields - 1) {
-        f->cells[__builtin_ctz(fields)] = (struct mill_cell){.kind = (uint16_t)kind};
+        cells[__builtin_ctz(fields)] = (struct mill_cell){.kind = (uint16_t)kind};
     }
 }
 
@@ -401,38 +403,97 @@ static inline uint32_t first_bits(uint32_t count)
     return (uint32_t)(((uint64_t)1 << count) - 1);
 }
 
+/* A pass over the members of an object. */
+struct field_pass {
+    const char *at; /* as for pass_member */
+    const char *last;
+    struct gap *gap;
+    struct mill_cell *cells;
+    uint32_t missing; /* a bit for each field that is still to be read */
+};
+
+/* Pass a member, and read it if it is missing. @return as pass_member */
+__attribute__((always_inline)) static inline bool take_member(struct mill_fields *f,
+                                                              struct field_pass *p)
+{
+    struct gap *gap = p->gap;
+    struct slice token;
+    bool is_text = false;
+    if (__builtin_expect(is_gap_at(gap, p->at, p->last), 1)) {
+        token.data = p->at + gap->size;
+        token.size = (size_t)(pass_value(token.data, p->last, &is_text) - token.data);
+    } else {
+        struct plain_member m;
+        if (!learn_gap(f, gap, p->at, p->last, &m)) {
+            return false;
+        }
+        token = m.value;
+        is_text = m.is_text;
+    }
+    p->at = token.data + token.size;
+    p->gap += gap < f->gaps + GAPS_MAX;
+    if ((gap->field & p->missing) != 0) { /* of several members with one name, the first counts */
+        p->missing ^= gap->field;
+        p->cells[__builtin_ctz(gap->field)] = is_unescaped(token, is_text)
+                                                  ? cell_of_unescaped(token, is_text)
+                                                  : (struct mill_cell){.kind = MILL_BOXED};
+    }
+    return true;
+}
+
 /* @param missing  a bit for each field to read */
 static void read_missing(struct mill_fields *f, const char *text, size_t size, uint32_t missing)
 {
     if (missing == 0 || !is_searchable(text, size)) {
-        set_kinds(f, missing, MILL_BOXED);
+        set_kinds(f->cells, missing, MILL_BOXED);
         return;
     }
-    const char *last = text + size - sizeof(bytes16);
-    const char *at = text;
-    for (struct gap *gap = f->gaps; missing != 0; gap += gap < f->gaps + GAPS_MAX) {
-        struct slice token;
-        bool is_text = false;
-        if (__builtin_expect(is_gap_at(gap, at, last), 1)) {
-            token.data = at + gap->size;
-            token.size = (size_t)(pass_value(token.data, last, &is_text) - token.data);
-        } else {
-            struct plain_member m;
-            if (!learn_gap(f, gap, at, last, &m)) {
-                set_kinds(f, missing, at < text + size && *at == '}' ? MILL_EMPTY : MILL_BOXED);
-                return;
-            }
-            token = m.value;
-            is_text = m.is_text;
-        }
-        at = token.data + token.size;
-        if ((gap->field & missing) != 0) { /* of several members with one name, the first counts */
-            missing ^= gap->field;
-            f->cells[__builtin_ctz(gap->field)] = is_unescaped(token, is_text)
-                                                      ? cell_of_unescaped(token, is_text)
-                                                      : (struct mill_cell){.kind = MILL_BOXED};
+    struct field_pass p = {text, text + size - sizeof(bytes16), f->gaps, f->cells, missing};
+    while (p.missing != 0) {
+        if (!take_member(f, &p)) {
+            bool has_ended = p.at < text + size && *p.at == '}';
+            set_kinds(f->cells, p.missing, has_ended ? MILL_EMPTY : MILL_BOXED);
+            return;
         }
     }
+}
+
+/* @param row  gets the object, and then its fields. @return its end; NULL for an unusual form */
+static inline const char *read_element(struct mill_fields *f, const char *at, const char *end,
+                                       struct mill_cell *row)
+{
+    if (at >= end || *at != '{') {
+        return NULL;
+    }
+    struct field_pass p = {at, end - sizeof(bytes16), f->gaps, row + 1, first_bits(f->count)};
+    while (*p.at != '}') {
+        if (!take_member(f, &p) || end - p.at < 2) {
+            return NULL;
+        }
+    }
+    set_kinds(p.cells, p.missing, MILL_EMPTY);
+    *row = cell_bytes(MILL_RECORD, (struct slice){at, (size_t)(p.at + 1 - at)});
+    return p.at + 1;
+}
+
+int32_t mill_fields_read_list(struct mill_fields *f, const struct mill_cell *list,
+                              struct mill_cell *cells, uint32_t cells_max)
+{
+    const char *at = list->ptr + 1;
+    const char *end = list->ptr + list->len;
+    uint32_t width = 1 + f->count;
+    for (uint32_t count = 1; list->len >= sizeof(bytes16) && count * width <= cells_max; count++) {
+        at = read_element(f, at, end, cells);
+        if (at == end - 1) {
+            return (int32_t)count;
+        }
+        if (at == NULL || *at != ',') {
+            break;
+        }
+        at += 1 + (at[1] == ' ');
+        cells += width;
+    }
+    return 0;
 }
 
 void mill_fields_read(struct mill_fields *f, const char *text, size_t size)

@@ -21,6 +21,7 @@ local CACHE_MAX, PANES_MAX = 65536, 64
 local UNCACHED = 4 * CACHE_MAX
 -- A string in a cache grows old, and slows the collector. Frequent keys are among the first ones.
 local STRINGS_MAX = 8192
+local STRING_KEY = 32 -- the first byte of an encoded string
 
 --- Whether the results of running() have the time of their key's last record.
 ---@param node table
@@ -104,6 +105,16 @@ function M.make_slots(linker, node)
       end
       if q == 0 then error("the key is longer than 64 KiB", 0) end
       return q
+   end
+
+   local counts = node.combine == "avg"
+   function made.add_in_c(p, k, v, time)
+      if type(k) ~= "cdata" or type(v) ~= "number" then return false end
+      if istype(encoded_text, k) then
+         return (C.mill_pane_add(t, p, STRING_KEY, k.text, k.len, v, time, counts))
+      end
+      return istype(encoded.whole, k)
+         and (C.mill_pane_add(t, p, k.ptr[0], k.ptr + 1, k.len - 1, v, time, counts))
    end
 
    function made.slot_of_two(p, k)
@@ -246,17 +257,33 @@ function M.takes_bytes(node)
       and type(node.window.place) ~= "function" and not aggregate_reads_key(node) and "keys"
 end
 
+local IS_SUM = { count = true, sum = true, avg = true }
+
+--- Leave a count or a sum to C, if the key is bytes already. C finds the slots of many
+--- records at once. Other records go on to the code after this.
+---@param w table
+---@param node table
+---@param t integer
+function M.add_in_c(w, node, t)
+   if not (w.after.takes_bytes and IS_SUM[node.combine]) or w.story or w.checked then return end
+   w:add("if %s(p, %s, %s, %s) then", slots(w, node, t, "add_in_c"), w.key,
+      node.combine == "count" and "1" or w.value, w.time or "0")
+   folds.end_when_full(w, t)
+   w:add("%s end", w:next_element())
+end
+
 --- Find the slot of the key in its pane: s, whose number is q.
 function M.find_slot(w, node, t)
+   if w.after.takes_bytes then
+      w:add("local q if type(%s) == 'cdata' then q = %s(p, %s) else", w.key,
+         slots(w, node, t, "slot_of_bytes"), w.key)
+   end
+   local assign = w.after.takes_bytes and "q = %s end" or "local q = %s"
    if w.key == w.key_of_two then
-      w:add("local q = %s(p, %s)", slots(w, node, t, "slot_of_two"), w.key)
+      w:add(assign, ("%s(p, %s)"):format(slots(w, node, t, "slot_of_two"), w.key))
    else
-      if w.after.takes_bytes then
-         w:add("local q if type(%s) == 'cdata' then q = %s(p, %s) else", w.key,
-            slots(w, node, t, "slot_of_bytes"), w.key)
-      end
       open_cache(w, node, t)
-      w:add(w.after.takes_bytes and "q = %s end" or "local q = %s",
+      w:add(assign,
          ("cache[%s] or %s(cache, p, %s)"):format(w.key, slots(w, node, t, "pane_slot"), w.key))
    end
    w:add("local s = %s.slots[q]", w:table(t, "pointer"))

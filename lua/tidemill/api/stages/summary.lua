@@ -173,9 +173,9 @@ local function generate(node)
    end
    return ([[
       return function(q, v, k, time, i, generation)
-         local s = T.slots[q]
-         local is_new, lacks = s.kind == 0, false
+         local is_new, lacks = T.slots[q].kind == 0, false
          %s %s
+         local s = T.slots[q]
          unread.text = false
          if is_new then C.mill_table_touch(T, q) C.mill_summary_begin(S, q) s.kind = BOXED end
          local a = S.columns + q * %d
@@ -276,7 +276,9 @@ end
 --- Make the function that adds a record.
 local function make_add(linker, node)
    local tools = make_tools(linker, node)
-   for i, aggregate in ipairs(node.parts) do tools["f" .. i] = aggregate.fn end
+   for i, aggregate in ipairs(node.parts) do
+      tools["f" .. i] = linker.callable(node, aggregate.fn)
+   end
    return { add = M.compile(generate(node), tools), full = tools.S }
 end
 

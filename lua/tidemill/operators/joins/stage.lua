@@ -46,16 +46,20 @@ end
 local function make_put(linker, node)
    local s, key_buffer, value = linker:shuffle_of(node), linker.key, linker.value
    local write_key, pack, copy = values.key, values.pack, records.copy
-   local made = {}
+   local made, parsed_of = {}, views.parser(linker:parsed_fields(node))
    function made.put(k, v, time, until_ms, origin)
+      local record = views.is_view(v) and parsed_of(v, true)
       write_key(key_buffer, k)
-      -- A record of which a field cannot be read makes an error here, as it does in copy().
-      if type(v) == "table" or views.is_view(v) and not views.is_readable(v) then v = copy(v) end
       C.mill_join_begin(value, time, until_ms)
-      pack(value, v)
-      if C.mill_shuffle_packed(s, key_buffer, value, origin) ~= 0 then
-         error("the record is larger than 16 MiB", 0)
+      local rc
+      if record then
+         rc = C.mill_shuffle_wrapped(s, key_buffer, value, record, origin)
+      else
+         -- A record of which a field cannot be read makes an error here, as it does in copy().
+         pack(value, copy(v))
+         rc = C.mill_shuffle_packed(s, key_buffer, value, origin)
       end
+      if rc ~= 0 then error("the record is larger than 16 MiB", 0) end
    end
    return made
 end

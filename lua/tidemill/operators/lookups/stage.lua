@@ -68,7 +68,7 @@ function M.methods.lookup(stream, field_or_f, given)
    end
    return {
       fn = fn, server = settings, sample = checked.sample, keeps_order = true,
-      asks_server = true, takes_answers = given_answers,
+      asks_server = true, takes_answers = given_answers, sets_field = checked.as,
       field = type(field_or_f) == "string" and field_or_f,
       key_fields = type(field_or_f) == "table" and #field_or_f,
       keyed = before.keyed, event = before.event, windowed = before.windowed,
@@ -106,6 +106,7 @@ local function make_put(linker, node)
    local own, one = abi.new_buffer(KEY_BYTES_MAX), abi.new_buffer(KEY_BYTES_MAX)
    write_key(one, true)
    local made, text, text_field = {}, encoded.text(), views.text_field
+   local parsed_of = views.parser(linker:parsed_fields(node))
 
    --- A field of a view as a key, without making a Lua string; nil if it is empty or not a text.
    function made.text(v, name)
@@ -117,6 +118,7 @@ local function make_put(linker, node)
 
    --- A withdrawal asks for nothing, but takes the way of its row.
    function made.put(wanted, k, v, first, last, origin, is_withdrawal)
+      local record = views.is_view(v) and parsed_of(v)
       local has_key = is_key(wanted)
       C.mill_buffer_clear(value)
       if has_key then write_key(key_buffer, wanted) end
@@ -133,11 +135,11 @@ local function make_put(linker, node)
       end
       C.mill_pack_number(value, first)
       C.mill_pack_number(value, last)
-      pack(value, v)
+      if not record then pack(value, v) end
       local by = is_spread and has_key and key_buffer or one
-      if C.mill_shuffle_packed(s, by, value, origin) ~= 0 then
-         error("the record is larger than 16 MiB", 0)
-      end
+      local rc = record and C.mill_shuffle_wrapped(s, by, value, record, origin)
+         or C.mill_shuffle_packed(s, by, value, origin)
+      if rc ~= 0 then error("the record is larger than 16 MiB", 0) end
    end
    return made
 end
@@ -206,6 +208,6 @@ function M.lineage(t, node, row)
    return t.with(row, { value = t.terms.table({ [server.into] = answer }, row.value) })
 end
 
-M.passes_records = true
+M.passes_records, M.parsed = true, "passes"
 
 return M

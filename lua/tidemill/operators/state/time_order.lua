@@ -63,8 +63,8 @@ local function make_put(linker, node)
    local parsed_of = views.parser(linker:parsed_fields(node))
    local made = {}
    function made.put(k, v, time, origin)
-      local record -- first: after a call of C, LuaJIT would have to allocate the view
-      if is_view(v) and (not joins or views.is_readable(v)) then record = parsed_of(v) end
+      -- This comes first: after a call of C, LuaJIT would have to allocate the view.
+      local record = is_view(v) and parsed_of(v, joins)
       write_key(key_buffer, k)
       local rc
       if record then

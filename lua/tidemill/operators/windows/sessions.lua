@@ -29,6 +29,7 @@ return {
 
    gather = function(w, node, t)
       panes.enter(w, node, t, w.time)
+      panes.add_in_c(w, node, t)
       panes.find_slot(w, node, t)
       panes.add_with_time(w, node, t, windows.add)
    end,

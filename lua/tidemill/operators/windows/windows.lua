@@ -108,6 +108,7 @@ M.takes_bytes = panes.takes_bytes
 
 function M.gather(w, node, t)
    panes.enter(w, node, t)
+   if not node.shared_key then panes.add_in_c(w, node, t) end
    local key = w.key
    w.key = node.shared_key or key
    panes.find_slot(w, node, t)

@@ -32,6 +32,7 @@ local function make_add(given)
    local linker = {
       plan = { stage_of = { [node] = 1 } }, host = { summaries = { summaries } },
       shuffle_of = function() end, table = function() return { pointer = t } end,
+      callable = function(_, f) return f end,
    }
    local add
    local w = setmetatable({ value = "v", key = "k", origin = "i" }, { __index = {
