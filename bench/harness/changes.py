@@ -11,7 +11,7 @@ from pathlib import Path
 from . import engines, machine
 from .growth import RATIO_MAX, RSS_MAX_MIB
 from .peer_rows import published_lines
-from .places import BENCH, DATA
+from .places import BATCH_BYTES, BENCH, DATA
 from .programs import Build, run, say, scratch
 from .report import Measure, ratio_notes
 from .warm_flink import WarmFlink
@@ -96,15 +96,15 @@ def run_job(build: Build, data: Input) -> Result:
     folder = scratch("changes")
     machine.warm([data.file])
     result = run(build.measure(), folder, [
-        build.tidemill, "run", "--once", "--quiet", "--cut", "time", "--data", folder / "data",
+        build.tidemill, "run", "--once", "--quiet", "--data", folder / "data",
         "--set", f"input={data.file.parent}/", "--set", f"output={folder / 'out'}",
-        "--option", "batch=1s", "--option", f"workers={engines.THREADS}", SCRIPT])
+        "--option", BATCH_BYTES, "--option", f"workers={engines.THREADS}", SCRIPT])
     return data.judged(result, last_versions(published_lines(folder / "out")))
 
 
 class Changes(Workload):
     name = "changes"
-    title = "a join by a foreign key and a sum of changing rows; 2 workers, a commit each second"
+    title = "a join by a foreign key and a sum of changing rows; 2 workers, batches of 8 MiB"
     variants = ["spread", "hot"]
     own_variants = variants
     measures = [CPU, Measure("growth", "CPU of 10x", digits=1), MEMORY]
@@ -131,7 +131,7 @@ class Changes(Workload):
 
 class ChangesPeers(Workload):
     name = "changes_peers"
-    title = "changes.lua; 2 workers or threads, a commit each second; Flink SQL in a warm JVM"
+    title = "changes.lua; 2 workers or threads, batches of about 50,000 events; Flink SQL in a warm JVM"
     variants = ["tidemill", "flink_sql", "pathway", "dbsp"]
     base = {name: "tidemill" for name in variants[1:]}
     measures = [CPU, MEMORY]

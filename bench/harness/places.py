@@ -15,6 +15,7 @@ EVENTS = 10_000_000  # 2.5 GB
 EVENT_FILES = 40
 GROWTH_RECORDS = 300_000
 AUCTION_EVENTS = 1_000_000  # 270 MB
+BATCH_BYTES = "batch_bytes=8MiB"  # a job option: about as large as Flink's mini-batches
 
 
 @dataclass

@@ -12,7 +12,7 @@ from pathlib import Path
 from statistics import median
 
 from . import engines, machine, rules_answers, rules_input
-from .places import BENCH, BY_HAND, DATA, ROOT
+from .places import BATCH_BYTES, BENCH, BY_HAND, DATA, ROOT
 from .programs import Build, run, say, scratch
 from .report import ratio_notes, ratios
 from .rules_answers import Answer, Form
@@ -23,7 +23,7 @@ from .workloads import MEMORY, Result, Workload
 from .ysb import CPU, RATE, add_rates
 
 EVENTS_A_RECORD = 10  # of --events: these jobs take far longer than YSB
-ONCE = ["--once", "--option", "batch_bytes=8MiB"]
+ONCE = ["--once", "--option", BATCH_BYTES]
 
 
 @dataclass

@@ -21,7 +21,7 @@ use std::time::{Duration, Instant};
 static ALLOCATOR: dbsp::mimalloc::MiMalloc = dbsp::mimalloc::MiMalloc;
 
 const WORKERS: usize = 2;
-const EVENTS_OF_TRANSACTION: usize = 200_000;
+const EVENTS_OF_TRANSACTION: usize = 50_000; // as in Flink's mini-batches
 const COMMIT_INTERVAL: Duration = Duration::from_secs(1);
 
 type Order = Tup2<u64, i64>; // customer, cents
