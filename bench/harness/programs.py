@@ -51,6 +51,7 @@ class Build:
 
     tidemill: Path
     is_given: bool = False  # by --program: then it is not made here
+    scripts: Path = ROOT / "scripts"  # where `rules` finds its examples
 
     def make(self):
         if not self.is_given:

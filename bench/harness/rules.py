@@ -12,7 +12,7 @@ from pathlib import Path
 from statistics import median
 
 from . import engines, machine, rules_answers, rules_input
-from .places import BATCH_BYTES, BENCH, BY_HAND, DATA, ROOT
+from .places import BATCH_BYTES, BENCH, BY_HAND, DATA
 from .programs import Build, run, say, scratch
 from .report import ratio_notes, ratios
 from .rules_answers import Answer, Form
@@ -31,7 +31,7 @@ class Job:
     make_input: Callable[[Build, Path, int], None]
     answer: Callable[[Path], Answer]
     check: Callable[[Answer, Path, Form], str | None]
-    scripts: Path = ROOT / "scripts"
+    scripts: Path | None = None  # its folder, unless it is one of the build's examples
     script_input: str = ""  # the part of the input that its script is given
     hand_output: str = "out"  # where the job by hand writes
 
@@ -114,7 +114,7 @@ def script_command(build: Build, data: Input, folder: Path, files: Path,
     """Runs the script of a job from `files` to folder/out."""
     return [*_run_command(build, folder, workers),
             "--set", f"input={files / data.job.script_input}/", "--set", f"output={folder}/out/",
-            data.job.scripts / f"{data.name}.lua"]
+            (data.job.scripts or build.scripts) / f"{data.name}.lua"]
 
 
 def run_job(build: Build, data: Input, form: Form, workers: int) -> Result:

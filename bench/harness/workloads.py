@@ -32,6 +32,7 @@ class Workload:
     base: dict[str, str] = {}  # variant -> the one that it is compared with
     own_variants: list[str] = []  # those that --against runs with two builds of tidemill
     measures: list[Measure] = []
+    compared: list[Measure] = []  # what --against shows besides time and memory
     needs_java = False  # then --quick runs it only if it is named
     is_only_named = False  # likewise
 
