@@ -14,7 +14,7 @@ from .peer_rows import published_lines
 from .places import BATCH_BYTES, BENCH, DATA
 from .programs import Build, run, say, scratch
 from .report import Measure, ratio_notes
-from .warm_flink import WarmFlink
+from .warm_flink import COMPILERS, WarmFlink
 from .words import replace_whole
 from .workloads import MEMORY, Result, Workload
 from .ysb import CPU, add_rates
@@ -134,7 +134,7 @@ class ChangesPeers(Workload):
     title = "changes.lua; 2 workers or threads, batches of about 50,000 events; Flink SQL in a warm JVM"
     variants = ["tidemill", "flink_sql", "pathway", "dbsp"]
     base = {name: "tidemill" for name in variants[1:]}
-    measures = [CPU, MEMORY]
+    measures = [CPU, COMPILERS, MEMORY]
     needs_java = True
 
     def prepare(self) -> None:

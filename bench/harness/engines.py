@@ -81,6 +81,7 @@ def _environment(name: str) -> Path:
 def java(name: str, heap: str, folder: Path, arguments: Command) -> Command:
     """The command that runs a class of bench/peers/NAME. Its temporary files go into `folder`."""
     return ["java", f"-Xmx{heap}", f"-Xms{heap}", *FAST_JVM, f"-Djava.io.tmpdir={folder}",
+            "-XX:-UseDynamicNumberOfCompilerThreads",  # a thread that ends takes its CPU time along
             "--add-opens=java.base/java.util=ALL-UNNAMED",
             "--add-opens=java.base/java.lang=ALL-UNNAMED",
             f"-Dlog4j2.configurationFile={PEERS / 'log4j2.properties'}",

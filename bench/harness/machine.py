@@ -1,6 +1,7 @@
 """The machine: is it quiet, how busy were others meanwhile, how long does its disk take to sync."""
 import os
 import time
+from pathlib import Path
 
 BUSY_MAX = 0.10  # of all cores: below, the machine counts as quiet
 LOOK_S = 1.0
@@ -12,6 +13,23 @@ def busy_s():
     with open("/proc/stat", encoding="ascii") as f:
         user, nice, system, _idle, _wait, irq, soft = (int(x) for x in f.readline().split()[1:8])
     return (user + nice + system + irq + soft) / TICKS
+
+
+def cpu_s(task: Path) -> float:
+    """@param task: the folder of a process or a thread in /proc"""
+    user, system = (task / "stat").read_bytes().rpartition(b")")[2].split()[11:13]
+    return (int(user) + int(system)) / TICKS
+
+
+def field(path: Path, name: str) -> str:
+    """Of a file with lines "name: value". @return "" if it has none"""
+    lines = (line.partition(":") for line in path.read_text(encoding="utf-8").splitlines())
+    return next((value.strip() for key, _, value in lines if key.strip() == name), "")
+
+
+def peak_mib(process: Path) -> float:
+    """The most resident memory of a running process so far."""
+    return round(int(field(process / "status", "VmHWM").removesuffix("kB") or 0) / 1024, 1)
 
 
 class Calm:

@@ -13,7 +13,7 @@ from .nexmark import QUERIES_BY_HAND, forms_of, generated, run_query
 from .places import PEERS
 from .programs import say, scratch
 from .report import ratio_notes
-from .warm_flink import WarmFlink
+from .warm_flink import COMPILERS, WarmFlink
 from .workloads import MEMORY, Result, Workload
 from .ysb import CPU, add_rates
 
@@ -35,7 +35,7 @@ class NexmarkPeers(Workload):
     title = "2 workers or threads; Flink SQL in a warm JVM"
     variants = [name for query in SQL for name in variants_of(query)]
     base = {name: query for query in SQL for name in flinks_of(query)}
-    measures = [CPU, MEMORY]
+    measures = [CPU, COMPILERS, MEMORY]
     needs_java = True
 
     def prepare(self) -> None:

@@ -1,23 +1,23 @@
 """Eight ordinary jobs: the examples fraud, funnel and slo of scripts/, and the five of shapes/.
 
 `fraud` is scripts/fraud.lua, and `fraud-hand` is by_hand/fraud.lua. `trips-cc` is the job in C++.
-In `rules_peers`, `fraud-flink` is the job in Flink's DataStream API. The rows of all are compared
-with Python's.
+In `rules_peers`, `fraud-flink` is the job in Flink's DataStream API, and `fraud-flink_files`
+reads the same records from several files. The rows of all are compared with Python's.
 """
 import functools
 import json
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from statistics import median
 
 from . import engines, machine, rules_answers, rules_input
+from .peer_rows import published_files
 from .places import BATCH_BYTES, BENCH, BY_HAND, DATA
 from .programs import Build, run, say, scratch
-from .report import ratio_notes, ratios
+from .report import ratio_notes
 from .rules_answers import Answer, Form
 from .shapes_answers import SHAPES
-from .warm_flink import WarmFlink
+from .warm_flink import COMPILERS, WarmFlink
 from .words import replace_whole
 from .workloads import MEMORY, Result, Workload
 from .ysb import CPU, RATE, add_rates
@@ -44,6 +44,7 @@ JOBS = {
                  BENCH / "shapes") for name, shape in SHAPES.items()},
 }
 IN_LUA_BY_HAND = ("fraud", "funnel", "slo")
+FLINKS = ("flink", "flink_files")
 IN_CC = ("traces", "trips", "scrub")
 
 
@@ -81,8 +82,11 @@ class Input:
                   else self.job.answer(self.folder))
         path.write_text(json.dumps(answer), encoding="ascii")
 
-    def warm(self) -> None:
-        machine.warm([path for path in self.folder.rglob("*") if path.is_file()])
+    def in_several_files(self) -> Path:
+        """@return a folder with the same records"""
+        folder = self.folder.with_name("files")
+        replace_whole(folder, functools.partial(rules_input.divide, self.folder))
+        return folder
 
     def _check(self, out: Path, form: Form) -> str | None:
         """A check takes longer than a run, and most rounds give the same rows as the first."""
@@ -133,7 +137,7 @@ def run_job(build: Build, data: Input, form: Form, workers: int) -> Result:
         command = [*_run_command(build, folder, workers), *ONCE, BY_HAND / f"{data.name}.lua"]
     else:
         command = [*script_command(build, data, folder, data.folder, workers), *ONCE]
-    data.warm()
+    machine.warm(published_files(data.folder))
     return data.judged(run(build.measure(), folder, command), out, form)
 
 
@@ -172,15 +176,16 @@ class Rules(Workload):
 class RulesPeers(Workload):
     name = "rules_peers"
     title = "ordinary jobs; 2 workers or threads; Flink's DataStream API in a warm JVM"
-    variants = [form for job in JOBS for form in (*_forms_in_lua(job), f"{job}-flink")]
-    base = {f"{job}-flink": job for job in JOBS}
-    measures = [CPU, RATE, MEMORY]
+    base = {f"{job}-{flink}": job for job in JOBS for flink in FLINKS}
+    variants = [form for job in JOBS
+                for form in (*_forms_in_lua(job), *(f"{job}-{flink}" for flink in FLINKS))]
+    measures = [CPU, COMPILERS, RATE, MEMORY]
     needs_java = True
 
     def prepare(self) -> None:
         engines.flink("rules", scratch(self.name), [])  # fetches it before the first run
         self.inputs = inputs_of(self)
-        self.flink: WarmFlink | None = None
+        self.flinks: dict[str, WarmFlink] = {}
 
     def groups(self) -> Iterator[list[str]]:
         """One job at a time, since each JVM holds gigabytes."""
@@ -188,34 +193,27 @@ class RulesPeers(Workload):
             try:
                 yield [name for name in self.variants if name.partition("-")[0] == job]
             finally:
-                if self.flink:
-                    self.flink.close()
-                self.flink = None
+                while self.flinks:
+                    self.flinks.popitem()[1].close()
 
-    def _start(self, data: Input) -> WarmFlink:
-        say(f"starting Flink for {data.name}")
-        folder = scratch("flink-rules")
-        arguments: engines.Command = [data.name, data.folder, folder / "data"]
-        flink = WarmFlink(folder, engines.flink("rules", folder, arguments))
+    def _start(self, job: str, form: str, files: Path) -> None:
+        say(f"starting Flink for {job}-{form}")
+        folder = scratch(f"{form}-rules")
+        self.flinks[form] = WarmFlink(folder, engines.flink("rules", folder, [job, files, folder / "data"]))
         for _ in range(self.sizes.warming_jobs):
-            flink.run()
-        return flink
+            self.flinks[form].run()
 
     def run(self, variant: str) -> Result:
         job, _, form = variant.partition("-")
         data = self.inputs[job]
-        if form != "flink":
+        if form not in FLINKS:
             return run_job(self.build, data, "hand" if form else "script", engines.THREADS)
-        self.flink = self.flink or self._start(data)
-        data.warm()
-        return data.judged(self.flink.run(), self.flink.output, "flink")
+        files = data.folder if form == "flink" else data.in_several_files()
+        if form not in self.flinks:
+            self._start(job, form, files)
+        machine.warm(published_files(files))
+        return data.judged(self.flinks[form].run(), self.flinks[form].output, "flink")
 
     def notes(self, records: list[Result]) -> list[str]:
-        lines = ratio_notes(records, [(f"{job}-flink", form)
-                                      for job in JOBS for form in _forms_in_lua(job)])
-        rounds = (ratios(records, *pair, CPU.key) for pair in self.base.items())
-        times = [median(own) for own in rounds if own]
-        if times:
-            lines.append(f"at the median of {len(times)} jobs, Flink takes {median(times):.1f} times "
-                         f"the CPU of their scripts ({min(times):.1f} to {max(times):.1f})")
-        return lines
+        return ratio_notes(records, [(flink, form) for flink, job in self.base.items()
+                                     for form in _forms_in_lua(job)])

@@ -10,7 +10,8 @@ import subprocess
 import time
 from pathlib import Path
 
-from .programs import Build
+from .places import EVENT_FILES
+from .programs import Build, call
 
 SEED = 7
 FIRST_MS = 1_750_000_000_000
@@ -25,6 +26,13 @@ KINDS = ["view"] * 6 + ["cart"] * 3 + ["purchase"]
 def _new_file(path: Path) -> Path:
     path.parent.mkdir(parents=True)
     return path
+
+
+def divide(source: Path, folder: Path) -> None:
+    """Copy each stream of an input as consecutive files of about one size."""
+    for path in source.glob("*/*"):
+        call(["split", "--numeric-suffixes", f"--number=l/{EVENT_FILES}", "--elide-empty-files", path,
+              _new_file(folder / path.parent.name / "part-")])
 
 
 def generated(streams: tuple[str, ...], build: Build, folder: Path, count: int) -> None:

@@ -1,6 +1,7 @@
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.StreamReadFeature;
+import java.io.File;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -129,14 +130,20 @@ public class Rules {
         }
     }
 
-    /** An input is one file. One thread reads and parses it, which spares a shuffle. */
+    /**
+     * A single file gets one reader. The steps that follow should have as many threads as there
+     * are readers, which spares a shuffle.
+     */
     static DataStream<String> lines(StreamExecutionEnvironment flink, String folder) {
-        return Jobs.lines(flink, folder).setParallelism(1);
+        int readers = Math.min(new File(folder).list().length, flink.getParallelism());
+        return Jobs.lines(flink, folder).setParallelism(readers);
     }
 
     static <T extends Timed> DataStream<T> records(StreamExecutionEnvironment flink, String folder,
         int delayS, Class<T> type, SerializableSupplier<T> empty) {
-        return lines(flink, folder).map(new Parse<>(empty), Types.POJO(type)).setParallelism(1)
+        var lines = lines(flink, folder);
+        return lines.map(new Parse<>(empty), Types.POJO(type))
+            .setParallelism(lines.getParallelism())
             .assignTimestampsAndWatermarks(WatermarkStrategy
                 .<T>forBoundedOutOfOrderness(Duration.ofSeconds(delayS))
                 .withTimestampAssigner((e, previous) -> e.ts));

@@ -87,9 +87,10 @@ public class Scrub extends RichMapFunction<String, String> {
         out.writeEndObject();
     }
 
-    /** One thread does all of it, which spares a shuffle. */
+    /** A reader's thread does all of it, which spares a shuffle. */
     static void build(StreamExecutionEnvironment flink, String input, String output) {
-        Rules.lines(flink, input + "/orders").map(new Scrub()).setParallelism(1)
-            .sinkTo(Jobs.files(output)).setParallelism(1);
+        var lines = Rules.lines(flink, input + "/orders");
+        lines.map(new Scrub()).setParallelism(lines.getParallelism())
+            .sinkTo(Jobs.files(output)).setParallelism(lines.getParallelism());
     }
 }

@@ -198,25 +198,26 @@ public class Slo {
     }
 
     static void build(StreamExecutionEnvironment flink, String input, String output) {
-        DataStream<Request> requests = Rules.lines(flink, input + "/logs")
-            .map(new Parse()).setParallelism(1)
+        var lines = Rules.lines(flink, input + "/logs");
+        int readers = lines.getParallelism();
+        DataStream<Request> requests = lines.map(new Parse()).setParallelism(readers)
             .assignTimestampsAndWatermarks(WatermarkStrategy
                 .<Request>forBoundedOutOfOrderness(Duration.ofSeconds(10))
                 .withTimestampAssigner((r, previous) -> r.time));
-        requests.map(r -> Tuple2.of(routeOf(r.url), r.took)).setParallelism(1)
+        requests.map(r -> Tuple2.of(routeOf(r.url), r.took)).setParallelism(readers)
             .returns(Types.TUPLE(Types.STRING, Types.DOUBLE))
             .keyBy(took -> took.f0, Types.STRING).window(TumblingEventTimeWindows.of(MINUTE))
             .process(new Percentiles()).sinkTo(Jobs.files(output + "/latency"));
-        requests.map(r -> r.ip).setParallelism(1)
+        requests.map(r -> r.ip).setParallelism(readers)
             .keyBy(ip -> ip, Types.STRING).process(new FirstInHour())
             .windowAll(TumblingEventTimeWindows.of(HOUR))
             .aggregate(new Funnel.Count<Long>(), new Users()).sinkTo(Jobs.files(output + "/users"));
-        requests.map(r -> r.url).setParallelism(1)
+        requests.map(r -> r.url).setParallelism(readers)
             .keyBy(url -> url, Types.STRING).window(TumblingEventTimeWindows.of(HOUR))
             .aggregate(new Funnel.Count<String>(), new Visits())
             .windowAll(TumblingEventTimeWindows.of(HOUR))
             .process(new Top()).sinkTo(Jobs.files(output + "/top"));
-        requests.map(r -> Tuple2.of(r.time, r.status >= 500)).setParallelism(1)
+        requests.map(r -> Tuple2.of(r.time, r.status >= 500)).setParallelism(readers)
             .returns(Types.TUPLE(Types.LONG, Types.BOOLEAN))
             .windowAll(TumblingEventTimeWindows.of(MINUTE)).aggregate(new Errors())
             .windowAll(SlidingEventTimeWindows.of(HOUR, MINUTE))
