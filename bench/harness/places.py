@@ -35,10 +35,11 @@ class Sizes:
     latency_ms: int = 5_000  # for which lines are sent
     quiet_s: float = 60  # most that a workload waits for a quiet machine
     warming_jobs: int = 2  # that a JVM of Flink runs before it is measured
+    settle_s: float = 3  # for which a job must be idle before its store counts as settled
     results: Path = BUILD / "results.jsonl"
 
     @staticmethod
     def quick():
         return Sizes(runs=1, words=182_500, events=20_000, auction_events=2_000, copies=1,
                      commits=4, commit_keys=2_000, starts=2, quiet_s=0, warming_jobs=0,
-                     latency_ms=100, growth_records=20_000, results=BUILD / "quick.jsonl")
+                     latency_ms=100, growth_records=20_000, settle_s=0.1, results=BUILD / "quick.jsonl")
