@@ -1,17 +1,19 @@
 """The input of the jobs of rules.py: seeded, so the same on every machine.
 
 Each function writes the files of a job into a folder, with `count` records in its main input."""
+import bisect
 import contextlib
 import functools
 import json
 import random
+import re
 import sqlite3
 import subprocess
 import time
 from pathlib import Path
 
 from .places import EVENT_FILES
-from .programs import Build, call
+from .programs import Build
 
 SEED = 7
 FIRST_MS = 1_750_000_000_000
@@ -20,6 +22,7 @@ CARDS, PRODUCTS, USERS = 50_000, 5_000, 60_000
 CITIES = [(55.68, 12.57), (52.52, 13.40), (40.71, -74.0), (1.35, 103.8)]
 LIMITS = {"velocity": 8, "travel": 900, "amount_low": 900, "amount_high": 400}
 ROUTES = ["/api/users/%d", "/api/orders/%d", "/search?q=%d", "/static/%d.js", "/checkout/%d"]
+TIME = re.compile(rb'"ts": ?(\d+)')
 KINDS = ["view"] * 6 + ["cart"] * 3 + ["purchase"]
 
 
@@ -29,10 +32,19 @@ def _new_file(path: Path) -> Path:
 
 
 def divide(source: Path, folder: Path) -> None:
-    """Copy each stream of an input as consecutive files of about one size."""
+    """Copy each stream of an input as files for consecutive spans of time; a log is cut by lines.
+
+    Records with equal times share a file. Their order decides some rows, and two readers would race.
+    """
     for path in source.glob("*/*"):
-        call(["split", "--numeric-suffixes", f"--number=l/{EVENT_FILES}", "--elide-empty-files", path,
-              _new_file(folder / path.parent.name / "part-")])
+        with open(path, "rb") as lines, contextlib.ExitStack() as stack:
+            times = [int(found[1]) if found else n for n, found in enumerate(map(TIME.search, lines))]
+            starts = sorted(set(sorted(times)[::len(times) // EVENT_FILES + 1]))
+            name = _new_file(folder / path.parent.name / "part")
+            files = [stack.enter_context(open(f"{name}-{n:02}", "wb")) for n in range(len(starts))]
+            lines.seek(0)
+            for at, line in zip(times, lines):
+                files[bisect.bisect(starts, at) - 1].write(line)
 
 
 def generated(streams: tuple[str, ...], build: Build, folder: Path, count: int) -> None:

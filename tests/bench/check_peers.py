@@ -16,7 +16,7 @@ sys.path.insert(0, str(BENCH))
 sys.dont_write_bytecode = True
 
 import nexmark_answers
-from harness import engines, nexmark_peers, peer_rows, programs
+from harness import engines, nexmark_peers, peer_rows, programs, rules_input
 
 VIEWS = {("a", 0): 5, ("a", 10_000): 6, ("a", 70_000): 7}
 
@@ -64,6 +64,17 @@ class Rows(unittest.TestCase):
 
     def test_a_missing_column_is_wrong(self):
         self.assertIn("cannot be read", self.check_query("q0", {"price": 1}, {"bidder": 1}))
+
+    def test_equal_times_stay_in_one_file_and_in_order(self):
+        rows = [{"n": n, "ts": n % 40} for n in range(200)]
+        folder = self.folder(*map(json.dumps, rows))
+        divided = self.folder() / "files"
+        rules_input.divide(folder, divided)
+        files = [list(map(json.loads, path.read_text().splitlines())) for path in divided.glob("*/*")]
+        self.assertGreater(len(files), 30)
+        self.assertEqual(sum(map(len, files)), len(rows))
+        for file in files:
+            self.assertEqual(file, [row for row in rows if row["ts"] in {own["ts"] for own in file}])
 
     def test_flink_has_every_query_but_q6(self):
         self.assertEqual(set(nexmark_peers.SQL), set(nexmark_answers.SQL) - {"q6"})
