@@ -33,6 +33,11 @@ def measure(tmp_path, monkeypatch):
     return lambda names, run=rounds: headline.Headline(build, places.Sizes.quick(), run).run(names)
 
 
+def test_the_readme_and_its_chart_agree_with_the_results():
+    for path, content in figures.drawn(BENCH).items():
+        assert path.read_text(encoding="utf-8") == content, "run bench/run --redraw"
+
+
 def test_ratios_come_with_and_without_compilers(measure, tmp_path):
     assert measure(["trips"]) == 0
     page = (tmp_path / figures.PAGE).read_text(encoding="utf-8")
