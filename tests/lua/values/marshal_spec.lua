@@ -327,11 +327,10 @@ end)
 
 it("a loop is compiled whole, and C sees each store before a call", function()
    local own = half.load_again "tidemill.values.marshal" -- LuaJIT may have given up on the other
-   local b, seen, has_loop = half.buffer(), {}, false
-   local function note(what, trace)
-      if what == "stop" and require("jit.util").traceinfo(trace).linktype == "loop" then
-         has_loop = true
-      end
+   local b, seen, ends, has_loop = half.buffer(), {}, {}, false
+   local function note(what, trace, _, _, why)
+      local link = what == "stop" and require("jit.util").traceinfo(trace).linktype
+      ends[#ends + 1], has_loop = link or what .. " " .. tostring(why), has_loop or link == "loop"
    end
    half.compile_afresh(function()
       local pointer, bytes, t = b.pointer, b.struct, { n = 0 }
@@ -349,6 +348,6 @@ it("a loop is compiled whole, and C sees each store before a call", function()
       end
       jit.attach(note)
    end)
-   assert.equal(jit.status(), has_loop)
+   assert.equal(jit.status(), has_loop, table.concat(ends, ", "))
    for i = 1, #seen do assert.equal(3 * i, seen[i]) end
 end)
