@@ -22,7 +22,7 @@ _Static_assert(sizeof(struct mill_trial) == 24, "mill_trial");
 _Static_assert(offsetof(struct mill_control, j3) == offsetof(struct mill_control, j[3]), "j3");
 _Static_assert(offsetof(struct mill_control, m3) == offsetof(struct mill_control, m[3]), "m3");
 _Static_assert(LIMIT_OPERATORS_MAX < MILL_IN_LIST, "mill_between");
-_Static_assert(sizeof(struct mill_counter) == 80, "mill_counter");
+_Static_assert(sizeof(struct mill_counter) == 88, "mill_counter");
 _Static_assert(sizeof(struct mill_slot) == 16, "mill_slot");
 _Static_assert(sizeof(struct mill_event) == 56, "mill_event");
 _Static_assert(sizeof(struct mill_span) == 16, "mill_span");

@@ -199,6 +199,7 @@ struct mill_counter {
     uint64_t dead;
     uint64_t skipped;
     uint64_t late; /* behind the watermark: part of what arrived, and not of what is counted */
+    uint64_t unrestored;   /* rows whose dropped fields a refresh needed, and could not get */
     uint64_t out_of_order; /* records that map_with_state got after a later one of their key */
     uint64_t corrections;  /* of a stage's results: those that replace or withdraw an earlier one */
     uint64_t beyond_limit; /* what a stage has dropped at a limit: open matches, or gaps */

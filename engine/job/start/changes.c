@@ -138,7 +138,7 @@ static uint64_t count_stale(const struct job *job, const struct graph_ledger *l)
         ledger_prefix(prefix, reader, shard, l->slot);
         if (producer_note_read(job->data->store, producer, shard, &of, NULL) == 0 &&
             ledger_note_read(job->data->store, prefix, &note, NULL) == 0 &&
-            ledger_is_stale(job->graph, l, &note, &of)) {
+            ledger_is_stale(l, &note, &of)) {
             count += note.entries;
         }
     }

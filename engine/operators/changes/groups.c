@@ -368,7 +368,7 @@ int group_give(struct group *g, const struct group_row *row, struct error *e)
     to->changed = row->is_filled ? GROUP_FILLED : 0;
     to->row = (row->is_again ? MILL_ROW_AGAIN : 0u) | (row->id.size > 0 ? MILL_ROW_HAS_ID : 0u) |
               (row->is_first ? MILL_ROW_FIRST : 0u) | (row->is_last ? LEDGER_ROW_FORGOTTEN : 0u) |
-              (row->is_restated ? LEDGER_ROW_RESTATED : 0u);
+              (row->is_restated ? LEDGER_ROW_RESTATED : 0u) | (row->is_same ? LEDGER_ROW_SAME : 0u);
     to->start_ms = (double)(int64_t)row->window.start_ms;
     to->end_ms = (double)row->window.end_ms;
     to->state = cell_number((double)row->time_ms);

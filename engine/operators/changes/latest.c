@@ -21,6 +21,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/stage/changes/ledger.h"
+#include "pipeline/stage/changes/narrowed.h"
 
 #define SEEN_BYTES    sizeof(uint64_t)
 #define SAMPLE_GROUPS 12
@@ -148,7 +149,8 @@ static void sample(struct latest *l, struct group *g)
 {
     l->may_overwrite =
         l->may_overwrite && g->times.note.shape == g->times.stored.shape && group_has_changed(g);
-    g->needs_no_lookups = l->may_overwrite && ++l->sampled >= SAMPLE_GROUPS;
+    g->needs_no_lookups =
+        l->may_overwrite && ++l->sampled >= SAMPLE_GROUPS && !narrowed_pairs_may_fail(g->c);
 }
 
 static int run_group(void *context, struct group *g, struct error *e)
@@ -176,14 +178,15 @@ static int run_group(void *context, struct group *g, struct error *e)
                    ? 0
                    : group_withdraw(g, g->window, (struct slice){"", 0}, e);
     }
-    bool is_new = has_record && !(l->skips_repeats && old.time_ms == v.time_ms &&
-                                  slice_equal(old.value, v.value));
+    bool is_same = slice_equal(old.value, v.value);
+    bool is_new = has_record && !(l->skips_repeats && old.time_ms == v.time_ms && is_same);
     struct mill_cell cell = cell_of_msgpack(v.value);
     struct group_row row = {.window = g->window,
                             .time_ms = v.time_ms,
                             .cells = &cell,
                             .cell_count = 1,
                             .is_again = !is_new,
+                            .is_same = is_same,
                             .is_first = is_null(&old) && !g->is_unread,
                             .is_filled = v.is_filled && !l->is_by_time};
     return is_new || g->c->gives_all ? group_give(g, &row, e) : 0;

@@ -87,9 +87,6 @@ static void narrow_json(struct buffer *into, struct slice text, struct slice nee
 
 /* --- msgpack --- */
 
-static void narrow_packed(struct buffer *into, struct slice value, struct slice need,
-                          struct buffer *scratch);
-
 /* @return false: it is no map, or stays whole */
 static bool narrow_map(struct buffer *into, struct slice map, struct needed_fields f,
                        struct buffer *scratch)
@@ -146,8 +143,8 @@ static bool narrow_parts(struct buffer *into, struct slice value, struct slice n
     return !scratch->failed;
 }
 
-static void narrow_packed(struct buffer *into, struct slice value, struct slice need,
-                          struct buffer *scratch)
+void narrow_packed(struct buffer *into, struct slice value, struct slice need,
+                   struct buffer *scratch)
 {
     size_t start = into->size;
     if (need.size == 0 || !narrow_parts(into, value, need, scratch)) {
@@ -156,12 +153,31 @@ static void narrow_packed(struct buffer *into, struct slice value, struct slice 
     }
 }
 
-void mill_narrow(struct buffer *into, const struct buffer *value, const char *need, size_t size,
-                 struct buffer *scratch)
+/* --- comparing needs --- */
+
+bool narrow_covers(struct slice kept, struct slice need)
 {
-    if (value->failed) {
-        into->failed = true;
-    } else {
-        narrow_packed(into, buffer_slice(value), (struct slice){need, size}, scratch);
+    if (kept.size == 0 || need.size == 0) {
+        return kept.size == 0;
     }
+    if (!needs_fields(kept) || !needs_fields(need)) {
+        return need.data[0] == 0 || (kept.data[0] == need.data[0] &&
+                                     narrow_covers(slice_after(kept, 1), slice_after(need, 1)));
+    }
+    struct needed_fields f = fields_of_need(need);
+    struct reader in = reader_of(slice_after(kept, 1));
+    while (reader_left(&in) > 0) {
+        uint8_t name_size = reader_u8(&in);
+        uint16_t size = reader_u16(&in);
+        struct slice name = reader_bytes(&in, name_size);
+        struct slice inner = reader_bytes(&in, size);
+        if (in.failed) {
+            return false;
+        }
+        struct slice wanted = need_of_member(&f, name);
+        if (wanted.data != NULL && !narrow_covers(inner, wanted)) {
+            return false;
+        }
+    }
+    return f.missing == 0;
 }

@@ -16,11 +16,12 @@
  */
 #pragma once
 
-#include "base/buffer.h"
+#include "base/bytes.h"
 
-/** Append a value, narrowed. If it has failed, so does `into`. changes/rows.lua declares this too.
- *  @param scratch  may grow as large as the value */
-#pragma GCC visibility push(default)
-void mill_narrow(struct buffer *into, const struct buffer *value, const char *need, size_t size,
-                 struct buffer *scratch);
-#pragma GCC visibility pop
+/** Append a value, narrowed. @param scratch  may grow as large as the value */
+void narrow_packed(struct buffer *into, struct slice value, struct slice need,
+                   struct buffer *scratch);
+
+/** Whether a value that was narrowed to `kept` has all that `need` asks for.
+ *  @param kept  may be damaged */
+bool narrow_covers(struct slice kept, struct slice need);

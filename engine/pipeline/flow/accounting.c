@@ -121,6 +121,7 @@ void accounting_add(struct mill_counter *sum, const struct mill_counter *added, 
         sum[i].dead += added[i].dead;
         sum[i].skipped += added[i].skipped;
         sum[i].late += added[i].late;
+        sum[i].unrestored += added[i].unrestored;
         sum[i].out_of_order += added[i].out_of_order;
         sum[i].corrections += added[i].corrections;
         sum[i].beyond_limit += added[i].beyond_limit;

@@ -5,11 +5,13 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/data/narrow.h"
 #include "pipeline/data/numbers.h"
 #include "pipeline/state/keys.h"
 
 /* The flags of a version. */
 enum { HAS_TIME = 1, HAS_WINDOW = 2, IS_FILLED = 4, HAS_KEY = 8, HAS_POSITION = 16 };
+#define ORIGIN_SHIFT 5 /* the other bits are an enum change_origin */
 
 static void invert(struct buffer *b, size_t from)
 {
@@ -176,6 +178,20 @@ void mill_change_version(struct buffer *value, double time_ms, double start_ms, 
     }
 }
 
+void mill_change_narrow(struct buffer *version, const struct buffer *value, const char *need,
+                        size_t size, uint32_t origin, struct buffer *scratch)
+{
+    if (value->failed) {
+        version->failed = true;
+        return;
+    }
+    version->data[0] = (char)((uint8_t)version->data[0] | origin << ORIGIN_SHIFT);
+    if (origin == ORIGIN_COMPUTED) {
+        (void)!bytes_add_u64(version, hash_bytes(value->data, value->size));
+    }
+    narrow_packed(version, buffer_slice(value), (struct slice){need, size}, scratch);
+}
+
 /* --- reading and sending rows --- */
 
 bool change_read_version(struct slice bytes, struct change_version *v)
@@ -190,6 +206,8 @@ bool change_read_version(struct slice bytes, struct change_version *v)
         v->window.end_ms = reader_u64(&in);
     }
     v->key = (flags & HAS_KEY) != 0 ? change_read_string(&in) : (struct slice){"", 0};
+    v->origin = (enum change_origin)(flags >> ORIGIN_SHIFT);
+    v->digest = v->origin == ORIGIN_COMPUTED ? reader_u64(&in) : 0;
     v->value = reader_bytes(&in, reader_left(&in));
     return v->value.size > 0;
 }

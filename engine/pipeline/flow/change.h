@@ -10,7 +10,8 @@
  *               [end u64 if there is one], [step u64 if there are several], items
  *     item      enum mill_item_id u8, suffix and value as strings
  *     entry     key: address, suffix, id     value: sign u8, the item's value
- *     version   flags u8, [position], [time u64], [start u64, end u64], [key as a string], msgpack
+ *     version   flags u8, [position], [time u64], [start u64, end u64], [key as a string],
+ *               [digest u64], msgpack
  *
  * A size is a u8, or 255 and a u32. A string is its size and its bytes.
  *
@@ -92,6 +93,15 @@ bool change_next_item(struct reader *in, struct change_item *item);
 /** Append an item's suffix, and the id of its row if it wants one. */
 void change_add_suffix(struct buffer *into, const struct change_item *item, struct slice id);
 
+/** What a narrowed value (data/narrow.h) was made of. changes/narrowing.lua has these too. */
+enum change_origin {
+    ORIGIN_WHOLE,     /**< it is not narrowed */
+    ORIGIN_ROW,       /**< the row that its producer stores */
+    ORIGIN_KEYED_ROW, /**< a list of a key and that row */
+    ORIGIN_COMPUTED,  /**< what functions made of that row; the version has its digest */
+    ORIGIN_PAIR,      /**< a pair of a join, which may have lacked fields already */
+};
+
 /** A value with its time and window. All fields are borrowed. */
 struct change_version {
     uint64_t time_ms;
@@ -100,7 +110,16 @@ struct change_version {
     struct slice key; /**< empty: it has none of its own */
     struct slice value;
     const char *position; /**< of its record, as position_put writes it; NULL: none is kept */
+    enum change_origin origin;
+    uint64_t digest; /**< of ORIGIN_COMPUTED: the hash of the whole value */
 };
+
+/** Append a value, narrowed, to what mill_change_version has written. If the value has failed, so
+ *  does the version. changes/rows.lua declares this too. */
+#pragma GCC visibility push(default)
+void mill_change_narrow(struct buffer *version, const struct buffer *value, const char *need,
+                        size_t size, uint32_t origin, struct buffer *scratch);
+#pragma GCC visibility pop
 
 /** @return false: the bytes are damaged */
 bool change_read_version(struct slice bytes, struct change_version *v);

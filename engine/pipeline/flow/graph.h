@@ -254,6 +254,9 @@ struct graph_ledger {
     /** The row of a key that running() forgets is settled, not withdrawn. */
     bool keeps_forgotten;
     bool keeps_failed; /**< a row stands if a function fails for its next version */
+    struct slice need; /**< what the reader keeps of a value (data/narrow.h); empty: all */
+    uint64_t fields;   /**< a hash of the need; 0 if it is empty */
+    uint64_t makers;   /**< a hash of the steps that make the values, without filters and keys */
 };
 
 #define GRAPH_NO_LEDGER UINT32_MAX

@@ -29,6 +29,8 @@ struct given_rows {
     struct buffer scratch;
     uint64_t last_event[3]; /**< the order, origin and segment of the last event */
     uint32_t event_number;  /**< how many events before it had the same three */
+    uint64_t asked_epoch;   /**< 1 + the epoch for which narrowed_pairs_may_fail has its answer */
+    bool pairs_may_fail;
 };
 
 void given_rows_deinit(struct given_rows *g);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "pipeline/flow/reject_outputs.h"
 #include "pipeline/format/side_shape.h"
 #include "pipeline/script/values.h"
@@ -457,7 +458,9 @@ static void read_stage(lua_State *L, struct arena *arena, void *element)
 static void read_ledger(lua_State *L, struct arena *arena, void *element)
 {
     struct graph_ledger *l = element;
-    (void)arena;
+    l->need = get_slice(L, "need", arena);
+    l->fields = l->need.size == 0 ? 0 : hash_bytes(l->need.data, l->need.size) | 1;
+    l->makers = (uint64_t)get_number(L, "makers");
     l->producer = get_u32(L, "producer") - 1;
     l->reader = get_u32(L, "reader") - 1;
     check(get_u32(L, "slot") < LIMIT_LEDGER_SLOTS);

@@ -170,6 +170,9 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     if (kind_can(o->kind, CAPABILITY_HAS_STEPS)) {
         pack_number(b, "dropped_matches", (double)lost.beyond_limit);
     }
+    if (lost.unrestored > 0) {
+        pack_number(b, "unrestored", (double)lost.unrestored);
+    }
     if (ops != NULL && ops->pack_figures != NULL) {
         uint32_t shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
         ops->pack_figures(&at, shards, b);

@@ -151,7 +151,7 @@ local function describe_stage(plan, node)
    local combine = not node.reads_changes and node.combine
    described.combine, described.has_seal = combine or "lua", combine == "lua" and not node.ranked
    describe_letters(described, node)
-   kept_fields.describe(plan, node, described.settings)
+   described.settings.drops_fields = node.kept_fields and true
    described.settings.may_mean_history = node.may_mean_history
    describe_times(described, plan, node)
    describe_versions(described, node)

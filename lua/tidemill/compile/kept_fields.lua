@@ -38,18 +38,20 @@ function M.plan(plan, readers)
    end
 end
 
---- Add the hash of the fields of each of a stage's ledgers to its settings (ledger_note.h).
----@param plan table
----@param node table
----@param settings table
-function M.describe(plan, node, settings)
-   settings.drops_fields = node.kept_fields and true
-   for _, ledger in ipairs(node.kept_fields and plan.ledgers or {}) do
-      local need = ledger.reader ~= plan.stage_of[node] or node.kept_fields[ledger.input + 1]
-      if need ~= true then
-         settings["fields." .. ledger.slot] = math.max(1, computed.hash { needs.encode(need) })
+--- The `need` and the `makers` of a ledger (struct graph_ledger).
+---@param ledger table
+---@param reader table its node
+---@return string need
+---@return number makers
+function M.of_ledger(ledger, reader)
+   local keeps_value, makers = stages.of(reader).keeps_value, {}
+   for _, node in ipairs(keeps_value and ledger.nodes or {}) do
+      if not node.stage and not keeps_value(node) then
+         makers[#makers + 1] = { node.kind, node.fn or false, node.computes or false }
       end
    end
+   local need = reader.kept_fields and reader.kept_fields[ledger.input + 1]
+   return needs.encode(need or true), computed.hash(makers)
 end
 
 --- What a stage keeps, for people.

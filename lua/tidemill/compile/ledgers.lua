@@ -6,6 +6,7 @@
 --- `forgets` says for each input of a stage whether it tells expired rows from withdrawn ones.
 local computed = require "tidemill.compile.computed"
 local field_names = require "tidemill.api.field_names"
+local kept_fields = require "tidemill.compile.kept_fields"
 local summary = require "tidemill.analysis.summary"
 
 local M = {}
@@ -197,6 +198,7 @@ function M.describe(plan)
          keeps_forgotten = reader.keeps_forgotten or (reader.forgets or {})[ledger.input + 1],
          keeps_failed = reader.keeps_failed,
       }
+      list[i].need, list[i].makers = kept_fields.of_ledger(ledger, reader)
    end
    return list
 end

@@ -279,6 +279,8 @@ local function print_stats(answer)
    for _, room in ipairs(rooms.code "stats") do room.print_stats(printing, answer.operators) end
    print_dropped_matches(answer.operators)
    for _, o in ipairs(answer.operators) do
+      print_count(printing.step(o), o.unrestored,
+         "rows withdrawn or repeated in a refresh, because their old fields were not kept")
       print_count(printing.step(o), o.untimely,
          "records whose result depends on when they were read")
    end

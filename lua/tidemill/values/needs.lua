@@ -58,7 +58,7 @@ local function names_of(need)
    return names
 end
 
---- The bytes for mill_narrow. A part beyond its limits is whole.
+--- The bytes for narrow_packed. A part beyond its limits is whole.
 ---@param need tidemill.Need
 ---@param depth integer? of the value, from 0
 ---@return string

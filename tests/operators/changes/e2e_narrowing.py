@@ -63,13 +63,83 @@ def test_a_result_stands_if_the_new_function_fails(job, before):
     check_equal(total_after(job, summing("o.c + 0", before), NOTHING), 102, "the total")
 
 
+FAILING = ":filter(|_, o| -> o.c > 0)"
+COPYING = ":map_values(o -> { by = o.by, a = o.a, b = o.b, c = o.c })"
+VERSIONS = 'pairs:updates():to_files("log")'
+
+
+def between(steps, script):
+    return script.replace(':named("first")', ':named("first")' + steps)
+
+
 @pytest.mark.gate
-def test_a_row_that_fails_before_the_join_stands_only_while_it_has_the_fields(job):
-    failing = ":filter(|_, o| -> o.c > 0)"
-    check_equal(total_after(job, summing("o.a", failing), NOTHING), 3, "with the same fields")
-    job.save(summing("o.b or 1000", failing))
-    check("fail before a join are withdrawn" in job.once(NOTHING).err, "it has not warned")
-    check_equal(oracle.part_rows(job.place / "out")[-1][1], 10, "with others")
+def test_a_row_that_fails_before_the_join_stands_with_the_fields_of_its_table(job):
+    for term, total in ("o.a", 3), ("o.b or 1000", 30), ("o.order or 1000", 3):
+        check_equal(total_after(job, summing(term, FAILING), NOTHING), total, term)
+
+
+def test_so_it_does_before_a_join_on_a_field(place):
+    job = Job(place, "")
+    body = TABLES + """orders%s:join(users, { on = "by", as = "u" }):named("j"):map_keys("by")
+       :map_values(o -> o.%s or 1000):running():sum():named("sum"):to_files("out")"""
+    check_equal(total_after(job, body % ("", "a"), RECORDS), 3, "the total")
+    check_equal(total_after(job, body % (FAILING, "b"), NOTHING), 30, "the total")
+
+
+def test_a_computed_row_that_fails_stands_unless_it_lacks_a_field_which_is_counted(job):
+    check_equal(total_after(job, summing("o.a + o.b", COPYING), NOTHING), 33, "the total")
+    check_equal(total_after(job, summing("o.a", COPYING + FAILING), NOTHING), 3, "with fewer fields")
+    job.save(summing("o.b or 1000", COPYING + FAILING))
+    job.start()
+    job.feed(NOTHING)
+    stats = job.ask("stats").exits(0).out
+    check(b"their old fields were not kept: 1" in stats, "{}", stats)
+    check("fail before a join are withdrawn" in job.running.err(), "it has not warned")
+    job.stop()
+    check_equal(oracle.part_rows(job.place / "out")[-1][1], 10, "with another field")
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("before", ["", COPYING], ids=["stored", "computed"])
+def test_a_result_that_stands_goes_when_an_unread_field_changes(job, before):
+    total_after(job, summing("o.a", before), NOTHING)
+    body = summing('o.a == 2 and error("no") or 100 * o.a', before)
+    check_equal(total_after(job, body, NOTHING), 102, "after the refresh")
+    check_equal(total_after(job, body, [RECORDS[1]]), 102, "after the same row")
+    check_equal(total_after(job, body, [{**RECORDS[1], "b": 7}]), 100, "after a change")
+
+
+def test_it_also_goes_if_that_field_changes_in_the_refresh(job):
+    body = summing('o.a == 2 and error("no") or 100 * o.a')
+    check_equal(total_after(job, body, [{**RECORDS[1], "b": 7}]), 100, "the total")
+
+
+def test_a_result_stands_while_its_whole_row_is_narrowed(job):
+    total_after(job, summing("o.a"), NOTHING, "--option", "optimize=false")
+    body = summing('o.a == 2 and error("no") or 100 * o.a', ":filter(|_, o| -> o.a > 0)")
+    check_equal(total_after(job, body, NOTHING), 102, "the total")
+
+
+def orders_in_log(job):
+    lines = [line for path in (job.place / "log").glob("part*") for line in path.read_text().splitlines()]
+    return sorted(json.loads(line)[1]["left"]["left"]["a"] for line in lines)
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("before", ["", COPYING], ids=["stored", "computed"])
+def test_a_new_reader_of_versions_gets_the_pairs_that_its_reload_changes(job, before):
+    total_after(job, summing("o.a", before), NOTHING)
+    edit = ":map_values(o -> o.a == 2 and mill.with(o, { b = 0 }) or o)"
+    total_after(job, summing("o.a", before + edit, VERSIONS), NOTHING)
+    check_equal(orders_in_log(job), [2], "the versions")
+
+
+@pytest.mark.parametrize("steps, wanted", [(":filter(|_, v| -> v.left.a > 0)", []),
+                                           (":map_values(v -> { left = v.left, right = v.right })", [1, 2])])
+def test_after_an_edit_of_values_between_joins_it_gets_all_with_a_warning(job, steps, wanted):
+    job.save(between(steps, summing("o.a", more=VERSIONS)))
+    check_equal("count as changed" in job.once(NOTHING).err, bool(wanted), "whether it warns")
+    check_equal(orders_in_log(job), wanted, "the versions")
 
 
 def test_a_value_that_changes_together_with_the_fields_reaches_the_result(job):

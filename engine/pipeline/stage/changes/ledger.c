@@ -9,6 +9,7 @@
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/changes/ledger_entry.h"
 #include "pipeline/stage/changes/ledger_note.h"
+#include "pipeline/stage/changes/narrowed.h"
 #include "pipeline/stage/shard.h"
 #include "pipeline/stage/types/place_changes.h"
 #include "pipeline/stage/types/state_map.h"
@@ -16,9 +17,6 @@
 #define IDS_MAX        STAGE_CHUNK_GROUPS_MAX
 #define SEEN_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 #define NO_GROUP       UINT32_MAX
-
-/* Which rows that keep their place are sent as CHANGE_REPEATED. */
-enum repeating { REPEAT_NONE, REPEAT_EQUAL, REPEAT_DIFFERENT };
 
 enum { SEEN_GIVEN, SEEN_FORGOTTEN }; /* inputs of `seen` */
 
@@ -28,8 +26,8 @@ struct ledger {
     char prefix[LEDGER_PREFIX_BYTES];
     struct ledger_note stored;
     struct ledger_note note;
+    struct narrowed narrowed;
     bool is_stale;
-    bool lacks_fields;     /* ledger_lacks_fields */
     bool is_refreshed;     /* what the producer does not give in this epoch is withdrawn */
     uint64_t first_put_ms; /* the earliest end of the entries that this epoch has written */
 };
@@ -112,21 +110,35 @@ static int compare_rows(const struct entry_reader *old, const struct entry_reade
     return entry_compare_places(old->branch, old->row, new->branch, new->row);
 }
 
-static int send_difference(struct ledgers *all, const struct ledger *l, struct slice key,
-                           const struct slice entries[2], enum repeating repeats, struct error *e)
+/* Of two rows in the same place. @param id  NULL: nobody wants to know of a repeat */
+static enum row_difference difference_of(struct ledgers *all, struct ledger *l,
+                                         const struct row_id *id, struct slice old,
+                                         struct slice new)
+{
+    if (id != NULL && narrowed_applies(&l->narrowed)) {
+        return narrowed_compare(&l->narrowed, &all->c->h->chunk.groups[id->group],
+                                (id->flags & (MILL_ROW_AGAIN | LEDGER_ROW_SAME)) != 0, old, new);
+    }
+    bool repeats = id != NULL && l->plan->wants_repeats && (id->flags & MILL_ROW_AGAIN) == 0;
+    return !slice_equal(old, new) ? DIFFERS_IN_VALUE : repeats ? DIFFERS_IN_FORM : DIFFERS_NOT;
+}
+
+static int send_difference(struct ledgers *all, struct ledger *l, struct slice key,
+                           const struct slice entries[2], const struct row_id *id, struct error *e)
 {
     struct entry_reader old = entry_first_row(entries[0]);
     struct entry_reader new = entry_first_row(entries[1]);
     int rc = 0;
     while (rc == 0 && !old.in.failed && old.row.size + new.row.size > 0) {
         int order = compare_rows(&old, &new);
-        if (order == 0 && slice_equal(old.row, new.row)) {
-            rc = repeats == REPEAT_EQUAL ? send(all, l, key, &new, CHANGE_REPEATED, e) : 0;
-        } else if (order == 0 && repeats == REPEAT_DIFFERENT) {
-            rc = send(all, l, key, &new, CHANGE_REPEATED, e);
-        } else {
+        enum row_difference d =
+            order == 0 ? difference_of(all, l, id, old.row, new.row) : DIFFERS_IN_VALUE;
+        if (d == DIFFERS_IN_VALUE || d == DIFFERS_UNSEEN) {
             rc = order <= 0 ? send(all, l, key, &old, CHANGE_WITHDRAWN, e) : 0;
             rc = rc == 0 && order >= 0 ? send(all, l, key, &new, CHANGE_ADDED, e) : rc;
+        }
+        if (rc == 0 && (d == DIFFERS_IN_FORM || d == DIFFERS_UNSEEN)) {
+            rc = send(all, l, key, &new, CHANGE_REPEATED, e); /* equal rows would cancel out */
         }
         if (order <= 0) {
             entry_next_row(&old);
@@ -163,7 +175,7 @@ static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, str
 {
     const struct slice entries[] = {entry, {"", 0}};
     write_entry(all, l, key, entry, entries[1]);
-    return send_difference(all, l, key, entries, REPEAT_NONE, e);
+    return send_difference(all, l, key, entries, NULL, e);
 }
 
 static int send_settled(struct ledgers *all, const struct ledger *l, struct slice key,
@@ -194,7 +206,7 @@ static int forget(struct ledgers *all, struct ledger *l, struct slice key, struc
     }
     const struct slice entries[] = {entry, last};
     write_entry(all, l, key, entry, (struct slice){"", 0});
-    int rc = send_difference(all, l, key, entries, REPEAT_NONE, e);
+    int rc = send_difference(all, l, key, entries, NULL, e);
     return rc == 0 ? send_settled(all, l, key, last, e) : rc;
 }
 
@@ -284,29 +296,18 @@ static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
     return !has_failed || all->bytes.size > 0;
 }
 
-static enum repeating repeating_of(const struct ledger *l, const struct row_id *id)
-{
-    if ((id->flags & MILL_ROW_AGAIN) != 0) {
-        return l->lacks_fields ? REPEAT_DIFFERENT : REPEAT_NONE;
-    }
-    return l->plan->wants_repeats ? REPEAT_EQUAL : REPEAT_NONE;
-}
-
 /* Whether the old entry stays after a function has failed. What a replaced version gave must go.
- * So must a row in which later functions would miss a field. */
-static bool may_stand(const struct stage_chunk *c, const struct ledger *l, const struct row_id *id,
+ * If later functions would miss a field, all->bytes gets what takes the entry's place. */
+static bool may_stand(struct ledgers *all, struct ledger *l, const struct row_id *id,
                       struct slice old)
 {
     if (l->plan->keeps_failed || (id->flags & MILL_ROW_AGAIN) == 0) {
         return l->plan->keeps_failed;
     }
-    if (l->lacks_fields && old.data != NULL) {
-        stage_chunk_warn(c, "fields of a join",
-                         "rows that fail before a join are withdrawn from its results, because the "
-                         "join now needs other fields of them. `tidemill errors` shows these rows; "
-                         "they come back when you correct the function");
+    if (l->narrowed.lacks_fields && old.data != NULL) {
+        narrowed_restore(&l->narrowed, &all->c->h->chunk.groups[id->group], old, &all->bytes);
     }
-    return !l->lacks_fields;
+    return !l->narrowed.lacks_fields;
 }
 
 /* @param old  its entry; data NULL: it has none */
@@ -317,7 +318,7 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     buffer_clear(&all->bytes);
     if ((id->flags & MILL_ROW_GONE) == 0 &&
         (stage_chunk_is_lost(c, &c->h->chunk.groups[id->group]) ||
-         (!collect(all, l, id->group) && may_stand(c, l, id, old)))) {
+         (!collect(all, l, id->group) && may_stand(all, l, id, old)))) {
         return 0;
     }
     if (all->bytes.size > LIMIT_STATE_VALUE_BYTES_MAX) {
@@ -334,7 +335,7 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     if (!slice_equal(entries[0], new)) {
         write_entry(all, l, key, entries[0], new);
     }
-    return send_difference(all, l, key, entries, repeating_of(l, id), e);
+    return send_difference(all, l, key, entries, id, e);
 }
 
 static struct slice key_of(struct ledgers *all, const struct ledger *l, struct slice id)
@@ -696,11 +697,11 @@ static int open_ledger(struct ledgers *all, uint32_t index, const struct produce
     if (ledger_inherits(l->plan, &l->stored)) {
         l->note.hash = ledger_note_hash(l->plan);
     }
-    l->lacks_fields = ledger_lacks_fields(c->h->graph, l->plan, &l->stored);
-    l->is_stale = ledger_is_stale(c->h->graph, l->plan, &l->stored, of) ||
+    narrowed_init(&l->narrowed, c, l->plan, &l->stored);
+    l->is_stale = ledger_is_stale(l->plan, &l->stored, of) ||
                   (c->h->epoch.is_retry && l->stored.has_failures);
-    if (!l->lacks_fields || t->may_refresh) {
-        l->note.fields = ledger_fields(c->h->graph, l->plan);
+    if (!l->narrowed.lacks_fields || t->may_refresh) {
+        ledger_note_set_need(&l->note, l->plan);
     }
     if (rc != 0 || !l->is_stale || !t->may_refresh) {
         return rc;
@@ -775,8 +776,9 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
         return rc;
     }
     rc = rc == 0 ? take_list(all, &all->ids, 0, e) : rc;
-    for (uint32_t i = 0; i < all->count && rc == 0; i++) {
-        rc = finish(all, &all->items[i], e);
+    for (uint32_t i = 0; i < all->count; i++) {
+        rc = rc == 0 ? finish(all, &all->items[i], e) : rc;
+        narrowed_deinit(&all->items[i].narrowed);
     }
     shuffle_deinit(&all->seen);
     state_lookup_deinit(&all->lookup);

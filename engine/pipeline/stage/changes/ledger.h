@@ -30,6 +30,8 @@
 #define LEDGER_ROW_FORGOTTEN 0x100u
 /** Likewise, with MILL_ROW_AGAIN: it comes with other fields, so no ledger skips it. */
 #define LEDGER_ROW_RESTATED 0x200u
+/** Likewise: it is a new version, but has the value of the last one. */
+#define LEDGER_ROW_SAME 0x400u
 
 /** Open the ledgers of the chunk's stage, and set c->ledgers and c->gives_all. ledgers_close must
  * follow, also after a failure. @return 0, MILL_ECORRUPT, MILL_EIO */

@@ -1,42 +1,34 @@
 #include "pipeline/stage/changes/ledger_note.h"
 
-#include <stdio.h>
-
+#include "pipeline/data/narrow.h"
 #include "pipeline/stage/types/state_values.h"
 
 #define PRODUCER_NOTE_BYTES 16
-#define LEDGER_NOTE_BYTES   57
-#define WHOLE_NOTE_BYTES    49 /* without `fields` */
+#define WHOLE_NOTE_BYTES    49 /* up to `fields` */
+#define NEED_AT             (WHOLE_NOTE_BYTES + 2 * sizeof(uint64_t))
+#define LEDGER_NOTE_BYTES   (NEED_AT + LEDGER_NEED_BYTES_MAX) /* at most */
 
-static bool is_note_size(size_t size, size_t full)
+static int report_note(int code, struct error *e)
 {
-    return size == full || (full == LEDGER_NOTE_BYTES && size == WHOLE_NOTE_BYTES);
-}
-
-/* Read a note of a known size. If the store lacks it, `bytes` are not changed. */
-static int read_note(struct store *s, struct slice key, char *bytes, size_t size, struct error *e)
-{
-    OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};
-    int rc = store_get(s, STORE_STATE, key, &value, e);
-    if (rc != 0) {
-        return rc == MILL_ENOENT ? 0 : rc;
-    }
-    if (!is_note_size(value.size, size)) {
-        return error_set(e, MILL_ECORRUPT, "a note of changing rows is damaged");
-    }
-    memcpy(bytes, value.data, value.size);
-    return 0;
+    return error_set(e, code, "a note of changing rows is damaged");
 }
 
 int producer_note_read(struct store *s, uint16_t producer, uint32_t shard, struct producer_note *n,
                        struct error *e)
 {
     char key[STATE_KEY_HEADER_BYTES];
-    char bytes[PRODUCER_NOTE_BYTES] = {0};
+    OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};
+    *n = (struct producer_note){0};
     store_state_header(key, producer, (uint16_t)(STORE_PRODUCER_GROUP + shard));
-    int rc = read_note(s, (struct slice){key, sizeof key}, bytes, sizeof bytes, e);
-    *n = (struct producer_note){bytes_get_u64(bytes), bytes_get_u64(bytes + 8)};
-    return rc;
+    int rc = store_get(s, STORE_STATE, (struct slice){key, sizeof key}, &value, e);
+    if (rc != 0) {
+        return rc == MILL_ENOENT ? 0 : rc;
+    }
+    if (value.size != PRODUCER_NOTE_BYTES) {
+        return report_note(MILL_ECORRUPT, e);
+    }
+    *n = (struct producer_note){bytes_get_u64(value.data), bytes_get_u64(value.data + 8)};
+    return 0;
 }
 
 void producer_note_put(struct store_batch *b, uint16_t producer, uint32_t shard,
@@ -57,29 +49,50 @@ void ledger_prefix(char prefix[LEDGER_PREFIX_BYTES], uint16_t reader, uint32_t s
     prefix[STATE_KEY_HEADER_BYTES] = (char)slot;
 }
 
-static struct ledger_note decode_note(const char bytes[LEDGER_NOTE_BYTES])
+/* @param need  empty: it is not known */
+static void copy_need(struct ledger_note *n, struct slice need)
 {
-    return (struct ledger_note){
+    static const struct slice no_field = {"\0", 1};
+    need = need.size == 0 || need.size > sizeof n->need ? no_field : need;
+    memcpy(n->need, need.data, need.size);
+    n->need_size = n->fields == 0 ? 0 : (uint32_t)need.size;
+}
+
+/* @return false: it is damaged */
+static bool decode_note(struct slice stored, struct ledger_note *n)
+{
+    const char *bytes = stored.data;
+    if (stored.size < WHOLE_NOTE_BYTES) {
+        return false;
+    }
+    *n = (struct ledger_note){
         .hash = bytes_get_u64(bytes),
         .producer = {bytes_get_u64(bytes + 8), bytes_get_u64(bytes + 16)},
         .entries = bytes_get_u64(bytes + 24),
         .bytes = bytes_get_u64(bytes + 32),
         .settled_ms = bytes_get_u64(bytes + 40),
         .has_failures = bytes[48] != 0,
-        .fields = bytes_get_u64(bytes + WHOLE_NOTE_BYTES),
     };
+    struct reader in = reader_of(slice_after(stored, WHOLE_NOTE_BYTES));
+    n->fields = reader_left(&in) > 0 ? reader_u64(&in) : 0;
+    n->makers = reader_left(&in) > 0 ? reader_u64(&in) : 0;
+    copy_need(n, reader_bytes(&in, reader_left(&in)));
+    return !in.failed;
 }
 
 int ledger_note_read(struct store *s, const char prefix[LEDGER_PREFIX_BYTES], struct ledger_note *n,
                      struct error *e)
 {
-    char bytes[LEDGER_NOTE_BYTES] = {0};
-    int rc = read_note(s, (struct slice){prefix, LEDGER_PREFIX_BYTES}, bytes, sizeof bytes, e);
-    *n = decode_note(bytes);
-    return rc;
+    OWNED_BUFFER value = {.max = LIMIT_STATE_VALUE_BYTES_MAX};
+    int rc = store_get(s, STORE_STATE, (struct slice){prefix, LEDGER_PREFIX_BYTES}, &value, e);
+    if (rc == 0 && decode_note(buffer_slice(&value), n)) {
+        return 0;
+    }
+    *n = (struct ledger_note){0};
+    return rc == 0 ? report_note(MILL_ECORRUPT, e) : rc == MILL_ENOENT ? 0 : rc;
 }
 
-static void write_note(const struct ledger_note *n, char bytes[LEDGER_NOTE_BYTES])
+static struct slice write_note(const struct ledger_note *n, char bytes[LEDGER_NOTE_BYTES])
 {
     bytes_put_u64(bytes, n->hash);
     bytes_put_u64(bytes + 8, n->producer.birth);
@@ -89,14 +102,15 @@ static void write_note(const struct ledger_note *n, char bytes[LEDGER_NOTE_BYTES
     bytes_put_u64(bytes + 40, n->settled_ms);
     bytes[48] = n->has_failures ? 1 : 0;
     bytes_put_u64(bytes + WHOLE_NOTE_BYTES, n->fields);
+    bytes_put_u64(bytes + WHOLE_NOTE_BYTES + sizeof n->fields, n->makers);
+    memcpy(bytes + NEED_AT, n->need, n->need_size);
+    return (struct slice){bytes, n->fields == 0 ? WHOLE_NOTE_BYTES : NEED_AT + n->need_size};
 }
 
 bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b)
 {
     char bytes[2][LEDGER_NOTE_BYTES];
-    write_note(a, bytes[0]);
-    write_note(b, bytes[1]);
-    return memcmp(bytes[0], bytes[1], LEDGER_NOTE_BYTES) == 0;
+    return slice_equal(write_note(a, bytes[0]), write_note(b, bytes[1]));
 }
 
 int producer_note_add_edit(struct store *s, struct store_batch *b, uint16_t producer,
@@ -115,20 +129,17 @@ void ledger_note_put(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTE
                      const struct ledger_note *n)
 {
     char bytes[LEDGER_NOTE_BYTES];
-    write_note(n, bytes);
     store_batch_put(b, STORE_STATE, (struct slice){prefix, LEDGER_PREFIX_BYTES},
-                    (struct slice){bytes, n->fields != 0 ? sizeof bytes : WHOLE_NOTE_BYTES});
+                    write_note(n, bytes));
 }
 
 int ledger_note_put_stale(struct store_batch *b, const char prefix[LEDGER_PREFIX_BYTES],
                           struct slice stored, struct error *e)
 {
-    if (!is_note_size(stored.size, LEDGER_NOTE_BYTES)) {
-        return error_set(e, MILL_EINVAL, "a note of changing rows is damaged");
+    struct ledger_note n;
+    if (!decode_note(stored, &n)) {
+        return report_note(MILL_EINVAL, e);
     }
-    char bytes[LEDGER_NOTE_BYTES] = {0};
-    memcpy(bytes, stored.data, stored.size);
-    struct ledger_note n = decode_note(bytes);
     n.producer.edits = UINT64_MAX;
     ledger_note_put(b, prefix, &n);
     return 0;
@@ -164,30 +175,28 @@ bool ledger_inherits(const struct graph_ledger *l, const struct ledger_note *n)
            n->hash >> HASH_BITS != version_mark();
 }
 
-uint64_t ledger_fields(const struct graph *g, const struct graph_ledger *l)
+void ledger_note_set_need(struct ledger_note *n, const struct graph_ledger *l)
 {
-    char name[sizeof "fields.255"];
-    (void)snprintf(name, sizeof name, "fields.%u", (unsigned)l->slot);
-    return settings_count_or_zero(&g->stages[l->reader].settings, name);
+    n->fields = l->fields;
+    n->makers = l->makers;
+    copy_need(n, l->need);
 }
 
-bool ledger_lacks_fields(const struct graph *g, const struct graph_ledger *l,
-                         const struct ledger_note *n)
+bool ledger_lacks_fields(const struct graph_ledger *l, const struct ledger_note *n)
 {
-    return n->fields != 0 && n->fields != ledger_fields(g, l);
+    return n->fields != l->fields && !narrow_covers((struct slice){n->need, n->need_size}, l->need);
 }
 
-static bool ledger_has_changed(const struct graph_ledger *l, const struct ledger_note *n,
-                               const struct producer_note *of)
+bool ledger_is_edited(const struct graph_ledger *l, const struct ledger_note *n)
 {
-    bool is_edited = !has_same_hash(l, n) && !ledger_inherits(l, n);
-    return is_edited || n->producer.birth != of->birth || n->producer.edits != of->edits;
+    return !has_same_hash(l, n) && !ledger_inherits(l, n);
 }
 
-bool ledger_is_stale(const struct graph *g, const struct graph_ledger *l,
-                     const struct ledger_note *n, const struct producer_note *of)
+bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
+                     const struct producer_note *of)
 {
-    return ledger_has_changed(l, n, of) || ledger_lacks_fields(g, l, n);
+    return ledger_is_edited(l, n) || n->producer.birth != of->birth ||
+           n->producer.edits != of->edits || ledger_lacks_fields(l, n);
 }
 
 /* A producer that has never run has nothing to give, unless it ran before it had a ledger. */
@@ -199,8 +208,8 @@ static bool has_rows(const struct stage_task *t, uint32_t shard)
            state_values_exist(at, 1u << shard);
 }
 
-static bool shard_wants_refresh(const struct graph *g, const struct graph_ledger *l,
-                                const struct stage_task *t, uint32_t shard)
+static bool shard_wants_refresh(const struct graph_ledger *l, const struct stage_task *t,
+                                uint32_t shard)
 {
     char prefix[LEDGER_PREFIX_BYTES];
     struct producer_note of;
@@ -211,7 +220,7 @@ static bool shard_wants_refresh(const struct graph *g, const struct graph_ledger
         return true; /* the stage meets the error again, and reports it */
     }
     return ledger_inherits(l, &n) ||
-           (ledger_is_stale(g, l, &n, &of) && (n.hash != 0 || has_rows(t, shard)));
+           (ledger_is_stale(l, &n, &of) && (n.hash != 0 || has_rows(t, shard)));
 }
 
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t)
@@ -221,7 +230,7 @@ bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t)
             continue;
         }
         FOR_EACH_SHARD (shard, ~t->ignored_shards) {
-            if (shard_wants_refresh(g, &g->ledgers[i], t, shard)) {
+            if (shard_wants_refresh(&g->ledgers[i], t, shard)) {
                 return true;
             }
         }

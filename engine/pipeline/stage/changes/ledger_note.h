@@ -2,11 +2,12 @@
  * The notes of ledgers (ledger.h), by which a producer knows that it must give all its rows again.
  *
  *     producer, shard + 0x7b00           -> birth u64, edits u64
- *     reader, shard + 0x7a00, slot u8    -> struct ledger_note, as six u64, a u8, [fields u64]
+ *     reader, shard + 0x7a00, slot u8    -> struct ledger_note, as six u64, a u8,
+ *                                           [fields u64, makers u64, need]
  *
  * A ledger is stale if it is new, if the functions before it have changed, or if its producer's
  * state is another one or was edited. A retry of dead letters makes those stale that had failures.
- * A ledger is stale too if its rows were narrowed to other fields than its reader keeps now.
+ * A ledger is stale too if its rows were narrowed, and lack a field that its reader keeps now.
  *
  * @thread any
  */
@@ -21,6 +22,9 @@
  * last. So its notes stand, whatever hash it gave them. */
 #define LEDGER_INHERITED ((uint64_t)1 << 63)
 
+/** A note stores a longer need as that of no field, so that any other need causes a refresh. */
+#define LEDGER_NEED_BYTES_MAX 1024
+
 struct producer_note {
     uint64_t birth; /**< tells its state from any that was in its place; 0: there is no note */
     uint64_t edits;
@@ -33,7 +37,12 @@ struct ledger_note {
     uint64_t bytes;
     uint64_t settled_ms; /**< no entry has a window that ends by this time */
     bool has_failures;   /**< since the last refresh */
-    uint64_t fields;     /**< ledger_fields, which all its rows have; 0: they are whole */
+
+    /* As in struct graph_ledger. All rows have at least these fields. */
+    uint64_t fields;
+    uint64_t makers;
+    uint32_t need_size;
+    char need[LEDGER_NEED_BYTES_MAX];
 };
 
 /** Write the key of a ledger's note, with which the keys of its entries begin. */
@@ -62,13 +71,14 @@ uint64_t ledger_note_hash(const struct graph_ledger *l);
 bool ledger_inherits(const struct graph_ledger *l, const struct ledger_note *n);
 
 bool ledger_note_equals(const struct ledger_note *a, const struct ledger_note *b);
-/** Return the hash of the fields that the reader keeps of a ledger's rows; 0: it keeps all. */
-uint64_t ledger_fields(const struct graph *g, const struct graph_ledger *l);
+/** Note that the rows have the fields that the reader keeps. */
+void ledger_note_set_need(struct ledger_note *n, const struct graph_ledger *l);
 /** Whether the stored rows may lack a field that the reader keeps. */
-bool ledger_lacks_fields(const struct graph *g, const struct graph_ledger *l,
-                         const struct ledger_note *n);
-bool ledger_is_stale(const struct graph *g, const struct graph_ledger *l,
-                     const struct ledger_note *n, const struct producer_note *of);
+bool ledger_lacks_fields(const struct graph_ledger *l, const struct ledger_note *n);
+/** Whether the stored rows were made by other functions. */
+bool ledger_is_edited(const struct graph_ledger *l, const struct ledger_note *n);
+bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
+                     const struct producer_note *of);
 /** Whether a ledger of the task's stage is stale or inherits in a shard that is not ignored, or
  * cannot be read. */
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t);

@@ -68,8 +68,8 @@ local JOB_OPTIONS = {
    optimize = { type = "boolean", default = true,
       help = "`false` turns off the optimizations that rest on an analysis of the script's "
          .. "functions, to rule them out as the cause of a problem. The results stay the same, "
-         .. "unless a function fails near [a join that "
-         .. "keeps only some fields](operators/changes.md#fields-that-a-join-keeps)." },
+         .. "except after [some reloads](operators/changes.md#reloads-that-need-dropped-fields) "
+         .. "of jobs that join changing rows." },
    cluster = { type = "table", fields = "cluster", otherwise = "the job runs alone",
       fixed = "a reload that adds or removes it, or changes its `id`, is refused; other changes "
          .. "take effect when an instance starts",

@@ -221,11 +221,13 @@ function M.gather(w, node, _, input)
       tag = is_event and EVENTS or (events or input == 1) and RIGHT or LEFT,
       time = (is_event or not events) and rows.time_of(w, node) or nil,
       need = node.kept_fields and node.kept_fields[input + 1],
+      origin = node.kept_fields and node.kept_fields[input + 1] ~= true
+         and narrowing.origin_of(node.inputs[input + 1]),
    })
 end
 
 M.gives_changes = true
-M.kept_fields = narrowing.kept_fields
+M.kept_fields, M.keeps_value = narrowing.kept_fields, narrowing.keeps_value
 M.lineage = traced.of_join
 
 local HEAD = {

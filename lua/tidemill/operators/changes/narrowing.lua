@@ -2,11 +2,40 @@
 --- docs/internals/changes.md has the conditions and their reasons.
 local inputs = require "tidemill.api.inputs"
 local needs = require "tidemill.values.needs"
+local set_of = require("tidemill.values.collections").set_of
 local step_needs = require "tidemill.operators.changes.step_needs"
 
 local M = {}
 
 local SIDES = { "left", "right" }
+
+--- enum change_origin
+local ROW, KEYED_ROW, COMPUTED, PAIR = 1, 2, 3, 4
+
+local KEEPERS = set_of "filter map_keys values union join_nulls"
+
+--- Whether a step passes values on as they are.
+---@param node table
+---@return boolean
+function M.keeps_value(node)
+   if node.kind == "key_by" then return not node.input.keyed end
+   return KEEPERS[node.kind] or node.kind == "join_key" and not (node.fn and node.wraps)
+end
+
+--- What the values of a narrowed side are made of.
+---@param node table
+---@return integer origin
+function M.origin_of(node)
+   if node.stage then return node.stage == "latest" and ROW or PAIR end
+   local origin
+   for _, input in ipairs(inputs.of(node)) do
+      local own = M.origin_of(input)
+      if origin and origin ~= own then own = math.max(origin, own, COMPUTED) end
+      origin = own
+   end
+   if origin == PAIR or M.keeps_value(node) then return origin end
+   return origin == ROW and node.kind == "join_key" and KEYED_ROW or COMPUTED
+end
 
 --- Whether a node's rows stay until they are withdrawn, and may come in any batch.
 ---@param node table

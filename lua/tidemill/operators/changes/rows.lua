@@ -7,8 +7,8 @@ local values = require "tidemill.values.values"
 local C = abi.C
 local error = error
 
-abi.ffi.cdef [[void mill_narrow(struct buffer *into, const struct buffer *value, const char *need,
-   size_t size, struct buffer *scratch);]]
+abi.ffi.cdef [[void mill_change_narrow(struct buffer *version, const struct buffer *value,
+   const char *need, size_t size, uint32_t origin, struct buffer *scratch);]]
 
 local M = {}
 
@@ -54,13 +54,13 @@ local function make_writer(linker)
    end
    function writer.tag(text) C.mill_json_raw(suffix, text, #text) end
    function writer.number(n) C.mill_change_number(suffix, "", 0, n) end
-   function writer.version(v, time, start_ms, end_ms, is_filled, k, need)
+   function writer.version(v, time, start_ms, end_ms, is_filled, k, need, origin)
       if k ~= nil then write_key(own_key, k) end
       C.mill_change_version(value, time, start_ms, end_ms, is_filled, k ~= nil and own_key or nil)
       if need then
          C.mill_buffer_clear(whole)
          pack(whole, v)
-         C.mill_narrow(value, whole, need, #need, scratch)
+         C.mill_change_narrow(value, whole, need, #need, origin, scratch)
       else
          pack(value, v)
       end
@@ -90,7 +90,7 @@ local function is_filled(w) return w.window and w.may_fill and w:is_filled() or 
 ---@param row table code: key, that of its group, and perhaps order, a number to sort by; value,
 ---   time, is_filled and own_key of its version. Also: tag; id, enum mill_item_id; in_window,
 ---   whether its group is that of its window; has_window, whether its version has the window;
----   need, what is kept of its value
+---   need, what is kept of its value, with origin, an enum change_origin
 function M.write(w, node, row)
    local writer = w:made("rows" .. node.id, node, make_writer, "writer")
    w:add("%s.begin(%s, %s)", writer, row.key, M.window_of(w, row.in_window))
@@ -99,7 +99,7 @@ function M.write(w, node, row)
    local need = needs.encode(row.need or true)
    w:add("%s.version(%s, %s, %s, %s, %s%s)", writer, row.value or w.value, row.time or 0,
       M.window_of(w, row.has_window), row.is_filled or is_filled(w), row.own_key or "nil",
-      need == "" and "" or ", " .. w:constant("need" .. node.id, need))
+      need == "" and "" or (", %s, %d"):format(w:constant("need" .. node.id, need), row.origin))
    w:add("%s.give(%d, %s)", writer, row.id, w.origin)
 end
 

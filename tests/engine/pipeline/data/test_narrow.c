@@ -1,6 +1,7 @@
 /* Goal: needed members keep their bytes, and unusual values stay whole. Method: single cases. */
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/narrow.h"
+#include "pipeline/flow/change.h"
 #include "testing.h"
 
 #define NARROW_BYTES(text) ((struct slice){text, sizeof(text) - 1})
@@ -9,11 +10,9 @@
 
 static void assert_narrowed(struct slice value, struct slice need, struct slice wanted)
 {
-    OWNED_BUFFER whole = {.max = 1000};
     OWNED_BUFFER into = {.max = 1000};
     OWNED_BUFFER scratch = {.max = 1000};
-    assert_int_equal(buffer_append(&whole, value.data, value.size), 0);
-    mill_narrow(&into, &whole, need.data, need.size, &scratch);
+    narrow_packed(&into, value, need, &scratch);
     assert_int_equal(into.size, wanted.size);
     assert_memory_equal(into.data, wanted.data, wanted.size);
 }
@@ -68,8 +67,25 @@ static void a_value_that_was_too_large_stays_failed(void **state)
 {
     (void)state;
     struct buffer into = {0};
-    mill_narrow(&into, &(struct buffer){.failed = true}, "", 0, &(struct buffer){0});
+    mill_change_narrow(&into, &(struct buffer){.failed = true}, "", 0, ORIGIN_ROW,
+                       &(struct buffer){0});
     assert_true(into.failed);
+}
+
+static void a_need_covers_those_with_fewer_fields(void **state)
+{
+    (void)state;
+    const struct slice growing[] = {NARROW_BYTES("\0"), NARROW_BYTES(NEED_X_OF_Y),
+                                    NARROW_BYTES("\1\1\0\0y"), NARROW_BYTES("\2\1\0\0x\1\0\0y"),
+                                    NARROW_BYTES("")};
+    for (size_t i = 0; i < sizeof growing / sizeof *growing; i++) {
+        for (size_t k = 0; k < sizeof growing / sizeof *growing; k++) {
+            assert_int_equal(narrow_covers(growing[i], growing[k]), i >= k);
+        }
+    }
+    assert_true(narrow_covers(NARROW_BYTES("\377" NEED_X), NARROW_BYTES("\377\0")));
+    assert_false(narrow_covers(NARROW_BYTES("\377" NEED_X), NARROW_BYTES(NEED_X)));
+    assert_false(narrow_covers(NARROW_BYTES("\1\1\0\7x"), NARROW_BYTES(NEED_X)));
 }
 
 TEST_SUITE()
@@ -78,6 +94,7 @@ TEST_SUITE()
         cmocka_unit_test(needed_members_of_records_keep_their_text),
         cmocka_unit_test(maps_and_keyed_values_are_narrowed),
         cmocka_unit_test(unusual_values_are_not_narrowed),
+        cmocka_unit_test(a_need_covers_those_with_fewer_fields),
         cmocka_unit_test(a_value_that_was_too_large_stays_failed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
