@@ -6,6 +6,9 @@
 ---
 --- It also has a long loop recorded again without the loop optimization. That doubles the trace,
 --- which may then have more values than LuaJIT can spill, and would never be compiled.
+---
+--- And it cuts short the repeats of a side trace that has unrolled a loop over records, which was
+--- not compiled yet. LuaJIT tries that four times in a row, each for up to 15 records.
 local jutil = require "jit.util"
 
 local jit = jit
@@ -13,11 +16,13 @@ local jit = jit
 local M = {}
 
 local TRIES_MAX = 16 -- of a function; some loops hardly ever go round twice
-local SPILL_OVERFLOW = 30 -- in traceerr of jit.vmdef
+local UNROLL_LIMIT, SPILL_OVERFLOW = 10, 30 -- in traceerr of jit.vmdef
 
 local tries = setmetatable({}, { __mode = "k" })
 local is_long = setmetatable({}, { __mode = "k" }) -- by prototype
 local recorded = nil -- the prototype, not the closure, whose loop is being recorded
+local side = false ---@type string|false the exit from which a trace is being recorded
+local futile = nil -- the exit whose trace has unrolled a loop over records
 local listener = nil
 
 ---@param trace integer that has just been compiled
@@ -41,6 +46,26 @@ local function follow_long_loops(ended, reason)
    if ended and reason == SPILL_OVERFLOW then is_long[ended] = true end
 end
 
+---@param f function
+---@return boolean
+local function is_segment(f) return (jutil.funcinfo(f).source or ""):find("^=segment%d") ~= nil end
+
+---@param event string
+---@param f any the function in which the trace starts or ends
+---@param parent any as for on_trace
+---@param exit any of the parent, at a start
+local function follow_side_traces(event, f, parent, exit)
+   local ended = side
+   if ended == futile then jit.opt.start "loopunroll=15" end
+   side = event == "start" and parent and parent .. "/" .. exit or false
+   if side == futile then jit.opt.start "loopunroll=1" end
+   if event == "abort" then
+      if ended and parent == UNROLL_LIMIT and is_segment(f) then futile = ended end
+   elseif event ~= "start" then
+      futile = nil -- the loop may have a trace now
+   end
+end
+
 ---@param event string
 ---@param trace integer
 ---@param f function?
@@ -50,6 +75,7 @@ local function on_trace(event, trace, f, pc, parent, ...)
    local of_loop = recorded
    recorded = event == "start" and pc > 0 and not parent and jutil.funcinfo(f).proto or nil
    follow_long_loops(of_loop, event == "abort" and parent)
+   follow_side_traces(event, f, parent, ...)
    if event == "stop" and of_loop and drops(trace, of_loop) then return end
    if listener then listener(event, trace, f, pc, parent, ...) end
 end

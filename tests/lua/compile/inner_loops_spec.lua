@@ -57,3 +57,23 @@ it("a loop with more values than LuaJIT can spill is compiled", function()
    assert.equal(2, long(steps))
    assert.is_not.equal(nil, link_of(long))
 end)
+
+it("a side trace unrolls a loop over records only once", function()
+   local function step(x) if x then return 1 else return 2 end end
+   local function warm() for _ = 1, 1000 do step(true) end end
+   local loop = assert(loadstring([[local step, at = ...
+      for i = 1, 50 do at.turn = i step(false) end]], "=segment1"))
+   local at, first, long = { turn = 0 }, 0, 0
+   jit.off(warm)
+   jit.flush()
+   jit.opt.start("hotloop=200", "hotexit=1")
+   finally(function() jit.opt.start("hotloop=56", "hotexit=10") end)
+   warm()
+   inner_loops.listen(function(event)
+      if event == "abort" and at.turn - first > 10 then long = long + 1 end
+      first = at.turn
+   end)
+   loop(step, at)
+   inner_loops.listen(nil)
+   assert.equal(1, long)
+end)
