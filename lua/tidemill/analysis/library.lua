@@ -3,7 +3,6 @@
 local ffi = require("tidemill.abi").ffi
 local is_exact = require("tidemill.values.numbers").is_exact
 local jutil = require "jit.util"
-local set_of = require("tidemill.values.collections").set_of
 
 local M = {}
 
@@ -29,6 +28,7 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field is_random boolean?
 ---@field prints boolean? a person would notice if it ran twice
 ---@field is_unknown boolean? no optimization may rely on what it leaves unchanged
+---@field computes boolean? its results depend only on its arguments; nothing else is known
 ---@field hides boolean? it reaches tables or code in a way that is not followed
 
 local NONE, CLOCK, PRINTS = {}, { reads_clock = true }, { prints = true, is_unknown = true }
@@ -36,6 +36,7 @@ local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator", reads_up_
 
 --- The effect of a function that nothing is known of.
 M.UNKNOWN = { calls_back = true, is_unknown = true }
+local COMPUTES = { calls_back = true, is_unknown = true, computes = true }
 local HIDES = { calls_back = true, is_unknown = true, hides = true }
 
 --- The effect of resuming the coroutine or iterator that is the first argument.
@@ -69,6 +70,11 @@ local EFFECTS = {
    ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE, ["math.min"] = { gives_least = true },
    ["mill.copy"] = NONE, ["mill.with"] = NONE, ["mill.pick"] = NONE, ["mill.fields"] = NONE,
 
+   ["mill.format_time"] = COMPUTES, ["mill.decimal"] = COMPUTES, ["mill.distance_km"] = COMPUTES,
+   ["mill.starts_with"] = COMPUTES, ["mill.ends_with"] = COMPUTES, ["mill.contains"] = COMPUTES,
+   ["mill.between"] = COMPUTES, ["mill.field"] = COMPUTES, ["mill.trim"] = COMPUTES,
+   ["mill.lower"] = COMPUTES, ["mill.upper"] = COMPUTES,
+
    ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.date"] = CLOCK, ["os.clock"] = CLOCK,
    ["math.random"] = { is_random = true },
    print = PRINTS, ["io.*"] = PRINTS, ["os.execute"] = PRINTS,
@@ -77,11 +83,6 @@ local EFFECTS = {
    load = HIDES, loadstring = HIDES, loadfile = HIDES, dofile = HIDES,
 }
 
---- Their results depend only on their arguments. Nothing else is known of them.
-local COMPUTES = set_of "mill.format_time mill.decimal mill.distance_km mill.starts_with \z
-   mill.ends_with mill.contains mill.between mill.field mill.trim mill.lower mill.upper"
-
-local computing = setmetatable({}, { __mode = "k" })
 local known = setmetatable({}, { __mode = "k" })
 
 --- Note the functions of a library's table. Each run of a script has its own copies of some.
@@ -92,7 +93,6 @@ function M.learn(functions, prefix)
       if type(value) == "function" then
          known[value] = EFFECTS[prefix .. name] or EFFECTS[prefix .. "*"] or known[value]
             or M.UNKNOWN
-         computing[value] = COMPUTES[prefix .. name] or computing[value]
       elseif type(value) == "table" and prefix == "" and name ~= "package" and name ~= "_G" then
          known[value] = EFFECTS[name .. ".*"]
          M.learn(value, name .. ".")
@@ -152,7 +152,7 @@ end
 ---@return boolean
 function M.is_repeatable(f)
    local e = M.effect_of(f)
-   return computing[f]
+   return e.computes
       or not (e.is_unknown or e.changes or e.passes or e.hides or e.reads_clock or e.is_random)
 end
 

@@ -31,6 +31,7 @@ local UNFOLLOWED = set_of "__newindex __add __sub __mul __div __mod __pow __unm 
 ---@class tidemill.Summary
 ---@field f function? nil: nothing is known of it
 ---@field found tidemill.CallEffects?
+---@field proven any of repeatable.prove; false: it is not repeatable
 ---@field reached table<any, true>?
 ---@field reaches_all boolean?
 local Summary = {}
@@ -78,8 +79,8 @@ function Summary:is_of_script() return library.is_of_script(self.f) end
 ---@param has_key boolean? its first result is needed whole
 ---@return tidemill.Need? need nil unless it is repeatable (repeatable.lua)
 function Summary:need(n, result, has_key)
-   local code = self.f and repeatable.prove(self.f)
-   return code and paths.need(code, n, result, has_key)
+   if self.proven == nil then self.proven = self.f and repeatable.prove(self.f) or false end
+   return self.proven and paths.need(self.proven, n, result, has_key) or nil
 end
 
 --- The arguments that it changes or keeps, the variables that it changes, and whether it reads the
@@ -265,7 +266,8 @@ end
 local function may_change_outer(found)
    if found.may_be_outer then return true end
    for value in pairs((reach(found.sampled, true))) do
-      if library.is_of_script(value) or library.effect_of(value) ~= library.UNKNOWN then
+      local effect = library.effect_of(value)
+      if library.is_of_script(value) or effect ~= library.UNKNOWN and not effect.computes then
          return true
       end
    end

@@ -10,11 +10,12 @@ local M = {}
 
 --- Whether no function of a job changes a variable. The analysis relies on their present values.
 ---@param plan table
+---@param job table
 ---@return boolean
-local function has_fixed_variables(plan)
+local function has_fixed_variables(plan, job)
    for _, operator in ipairs(plan.operators) do
       for _, f in ipairs(operator.needed and captured.functions_of(operator.node) or {}) do
-         local known = summary.of(f)
+         local known = job.summary_of(f)
          if known:is_of_script() and not known:need(1, true) and not known:only_reads() then
             return false
          end
@@ -27,15 +28,18 @@ end
 --- has brought the fields that it reads.
 ---@param plan table
 ---@param readers table of graph.lua
-function M.plan(plan, readers)
+---@param job table
+function M.plan(plan, readers, job)
    local is_sure
+   job.summary_of = summary.new_cache()
    for i = #plan.stages, 1, -1 do
       local node = plan.stages[i].node
       local find = not plan.cluster and summary.may_optimize(node) and stages.of(node).kept_fields
       local kept = find and find(node, readers)
-      if kept and is_sure == nil then is_sure = has_fixed_variables(plan) end
+      if kept and is_sure == nil then is_sure = has_fixed_variables(plan, job) end
       node.kept_fields = is_sure and kept or nil
    end
+   job.summary_of = nil
 end
 
 --- The `need` and the `makers` of a ledger (struct graph_ledger).

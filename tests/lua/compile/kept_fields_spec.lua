@@ -17,6 +17,6 @@ it("a cluster keeps whole rows", function()
    local join = plan.stages[3].node
    assert.truthy(join.kept_fields)
    plan.cluster = {}
-   kept_fields.plan(plan, graph.find_readers(plan.job, graph.find_needed(plan.job)))
+   kept_fields.plan(plan, graph.find_readers(plan.job, graph.find_needed(plan.job)), plan.job)
    assert.is_nil(join.kept_fields)
 end)
