@@ -129,10 +129,14 @@ static bool lacks_rows(const struct row_writer *w)
            w->head.size < LIMIT_STATE_VALUE_BYTES_MAX;
 }
 
+static size_t bytes_wanted(const struct row_writer *w)
+{
+    return w->wants.bytes > HEAD_BYTES_WANTED ? w->wants.bytes : HEAD_BYTES_WANTED;
+}
+
 static bool has_room(const struct row_writer *w)
 {
-    size_t bytes = w->wants.bytes > HEAD_BYTES_WANTED ? w->wants.bytes : HEAD_BYTES_WANTED;
-    return lacks_rows(w) || (w->fills && w->head.size < bytes);
+    return lacks_rows(w) || (w->fills && w->head.size < bytes_wanted(w));
 }
 
 /* Put a row that is no entry into the head, or make it an entry. */
@@ -167,6 +171,23 @@ static int read_old(struct row_writer *w, struct error *e)
     return rc;
 }
 
+/* Copy in one piece the rows of the old head that stay in the head, up to a name. */
+static void copy_old(struct row_writer *w, const struct slice *until)
+{
+    struct row_head *old = &w->old.head;
+    struct row_head ahead = *old;
+    const uint8_t *from = old->rows.at;
+    for (struct row row; w->head.size + (size_t)(old->rows.at - from) < bytes_wanted(w) &&
+                         row_head_next(&ahead, &row) &&
+                         (until == NULL || slice_compare(row.name, *until) < 0);) {
+        old->rows.at = ahead.rows.at;
+        old->count--;
+        w->old.last = row.name;
+        w->count++;
+    }
+    (void)!buffer_append(&w->head, from, (size_t)(old->rows.at - from));
+}
+
 /* Place the old rows before a name, as far as they are read. @param until  NULL: all */
 static int pass_old(struct row_writer *w, const struct slice *until, struct error *e)
 {
@@ -184,6 +205,9 @@ static int pass_old(struct row_writer *w, const struct slice *until, struct erro
             remove_entry(w, w->old.row.name);
         }
         rc = place(w, w->old.row, e);
+        if (w->fills && w->wants.tie_size == 0) {
+            copy_old(w, until);
+        }
     }
     return rc;
 }

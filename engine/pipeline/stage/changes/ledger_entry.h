@@ -35,22 +35,26 @@ static inline int entry_compare_places(uint8_t branch, struct slice row, uint8_t
 
 static inline void entry_next_row(struct entry_reader *r)
 {
-    struct entry_reader last = *r;
+    struct slice last = r->row;
+    uint8_t branch = r->branch;
     r->row = (struct slice){"", 0};
     if (reader_left(&r->in) == 0) {
         return;
     }
     r->branch = reader_u8(&r->in);
     r->row = change_read_string(&r->in);
-    bool is_same =
-        last.row.size > 0 && entry_compare_places(last.branch, last.row, r->branch, r->row) == 0;
-    r->number = is_same ? last.number + 1 : 0;
+    bool is_same = last.size > 0 && entry_compare_places(branch, last, r->branch, r->row) == 0;
+    r->number = is_same ? r->number + 1 : 0;
 }
 
-static inline struct entry_reader entry_first_row(struct slice entry)
+/* Copying the result of a call would wait for its stores. */
+static inline __attribute__((always_inline)) struct entry_reader entry_first_row(struct slice entry)
 {
     struct entry_reader r = {.row = {"", 0}};
     reader_init(&r.in, entry.data, entry.size);
-    entry_next_row(&r);
+    if (entry.size > 0) {
+        r.branch = reader_u8(&r.in);
+        r.row = change_read_string(&r.in);
+    }
     return r;
 }
