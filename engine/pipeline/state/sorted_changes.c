@@ -22,11 +22,22 @@ struct dealing {
     struct sorted_change *items;
 };
 
-/* Zeros follow a short key, so a smaller key never has a larger head. */
+/* Keys without a window have a time of zero after their first bytes. One bit stands for it, so that
+ * the head reaches the bytes in which they differ. Zeros follow a short key. */
 static void read_head(struct slice key, uint64_t head[2])
 {
-    head[0] = slice_word_at(key, 0);
-    head[1] = slice_word_at(key, sizeof(uint64_t));
+    enum {
+        FIRST_BYTES = 5,
+        ZERO_BYTES = 7,
+        FIRST_BITS = 8 * FIRST_BYTES + 1,
+        REST_BITS = 64 - FIRST_BITS
+    };
+    bool has_time = slice_word_at(key, FIRST_BYTES) >> 8 != 0;
+    size_t rest_at = has_time ? FIRST_BYTES : FIRST_BYTES + ZERO_BYTES;
+    uint64_t first = slice_word_at(key, 0) >> (REST_BITS + 1) << 1 | has_time;
+    uint64_t rest = slice_word_at(key, rest_at);
+    head[0] = first << REST_BITS | rest >> FIRST_BITS;
+    head[1] = rest << REST_BITS | slice_word_at(key, rest_at + sizeof rest) >> FIRST_BITS;
 }
 
 /* Piles are in the order of their keys. The layout is in state/keys.h, but any keys are sorted. */

@@ -11,7 +11,7 @@
 #include "pipeline/state/store.h"
 
 struct sorted_change {
-    uint64_t head[2]; /**< only for sorting: the first bytes of the key, as numbers */
+    uint64_t head[2]; /**< only for sorting: a larger head belongs to a larger key */
     const char *key;  /**< the value follows it */
     uint32_t key_size : 31;
     uint32_t is_removal : 1;
@@ -44,3 +44,13 @@ void sorted_changes_deinit(struct sorted_changes *c);
 /** Like store_write without `sync`, but after an error or a crash only some of the changes may have
  * taken effect. */
 int sorted_changes_write(struct store *s, const struct store_sorted *changes, struct error *e);
+
+/** In a pass over the changes, have the processor load a later key than that of this index. */
+static inline __attribute__((always_inline)) void
+sorted_changes_expect(const struct sorted_changes *c, uint32_t index)
+{
+    enum { AHEAD = 16 };
+    if (c->count - index > AHEAD) {
+        __builtin_prefetch(c->items[index + AHEAD].key);
+    }
+}

@@ -5,14 +5,17 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/profile/activity.h"
 #include "pipeline/data/key.h"
 
 /* Far above what an epoch writes (LIMIT_DELTA_BYTES and its rows): reaching it is a bug. */
 #define BATCH_BYTES_MAX ((size_t)(1 * GIB))
 
-/* A large batch is a list of buffers of this size. A single buffer would be copied as it grows. */
+/* A large batch is a list of buffers that double up to this size. One buffer would be copied as it
+ * grows. */
 #define BUFFER_BYTES (256 * KIB)
+#define COPIED_BYTES (4 * KIB) /* a smaller buffer does grow */
 
 /* How far ahead to prefetch. A large batch is no longer in the processor's caches, and only a
  * change's header tells where the next change is. */
@@ -96,11 +99,12 @@ static void append(struct store_batch *b, const struct change *change, struct sl
     header.value_size = (uint32_t)value.size;
     size_t size = sizeof header + key.size + value.size;
     b->bytes[change->family] += size;
-    bool is_full = b->changes.size + size > BUFFER_BYTES;
-    if (is_full) {
+    size_t room = size;
+    if (b->changes.size + size > b->changes.capacity && b->changes.size >= COPIED_BYTES) {
+        room = max_u64(size, min_u64(2 * b->changes.capacity, BUFFER_BYTES));
         take_changes(b, &b->changes);
     }
-    int rc = buffer_reserve(&b->changes, is_full && size < BUFFER_BYTES ? BUFFER_BYTES : size);
+    int rc = buffer_reserve(&b->changes, room);
     check(rc == 0);
     char *at = mempcpy(b->changes.data + b->changes.size, &header, sizeof header);
     at = key.size > 0 ? mempcpy(at, key.data, key.size) : at;

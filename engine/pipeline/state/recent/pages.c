@@ -17,6 +17,12 @@
 #define MOVES_MAX     4
 #define SPARE_DIVISOR 4
 
+/* Pages are allocated in steps of this size. So a merge can reuse those that it has just replaced,
+ * which are still in the processor's cache. */
+#define STEP_BYTES 128
+#define STEP_COUNT (4 * PAGE_BYTES / STEP_BYTES)
+#define REUSED_MAX 8 /* of each size */
+
 #define IS_REMOVAL 0x80000000u
 
 /* An entry is a u32, the size of its key and perhaps IS_REMOVAL; the key; the value. */
@@ -49,7 +55,8 @@ static const char *entries_of(const struct page *p)
 
 static size_t page_bytes(uint32_t count, size_t entry_bytes)
 {
-    return sizeof(struct page) + (count + 1) * sizeof(uint32_t) + entry_bytes;
+    size_t bytes = sizeof(struct page) + (count + 1) * sizeof(uint32_t) + entry_bytes;
+    return (bytes + STEP_BYTES - 1) / STEP_BYTES * STEP_BYTES;
 }
 
 static inline struct sorted_change entry_at(const struct page *p, uint32_t index)
@@ -227,12 +234,43 @@ struct merging {
     uint32_t count;   /* of the entries that wait for their page */
     uint32_t starts[WAITING_MAX + 1];
     char entries[4 * PAGE_BYTES];
+    struct page *unused[STEP_COUNT][REUSED_MAX]; /* by their size */
+    uint8_t unused_counts[STEP_COUNT];
 };
+
+static struct page *take_page(struct merging *m, size_t bytes)
+{
+    size_t step = bytes / STEP_BYTES;
+    return step < STEP_COUNT && m->unused_counts[step] > 0
+               ? m->unused[step][--m->unused_counts[step]]
+               : memory_alloc(bytes);
+}
+
+static void drop_page(struct merging *m, struct page *p)
+{
+    size_t bytes = page_bytes(p->count_max, p->size_max);
+    size_t step = bytes / STEP_BYTES;
+    m->result.bytes -= bytes;
+    if (p->users == 1 && step < STEP_COUNT && m->unused_counts[step] < REUSED_MAX) {
+        m->unused[step][m->unused_counts[step]++] = p;
+    } else {
+        release_page(p);
+    }
+}
+
+static void free_unused(struct merging *m)
+{
+    for (size_t step = 0; step < STEP_COUNT; step++) {
+        while (m->unused_counts[step] > 0) {
+            memory_free(m->unused[step][--m->unused_counts[step]]);
+        }
+    }
+}
 
 static void list_pages(struct merging *m, const struct listed_page *pages, uint32_t count)
 {
     if (m->result.items == NULL || m->result.count + count > m->capacity) {
-        m->capacity = (m->result.count + count) * 2;
+        m->capacity = m->result.count + count + m->result.count / 2 + m->old.count / 8 * 9;
         m->result.items = memory_grow(m->result.items, m->capacity * sizeof *pages);
     }
     memcpy(m->result.items + m->result.count, pages, count * sizeof *pages);
@@ -254,7 +292,7 @@ static struct page *make_page(struct merging *m, const uint32_t *starts, uint32_
     struct page head = {1, count, has_room ? count + count / SPARE_DIVISOR + 1 : count,
                         has_room ? size_max : size};
     size_t bytes = page_bytes(head.count_max, head.size_max);
-    struct page *p = memory_alloc(bytes);
+    struct page *p = take_page(m, bytes);
     memcpy(p, &head, sizeof head);
     memcpy(p->starts, starts, (count + 1) * sizeof *starts);
     m->result.bytes += bytes;
@@ -304,8 +342,20 @@ static void write_entry(char *at, const struct sorted_change *c)
     memcpy(at + sizeof word, c->key, (size_t)c->key_size + c->value_size);
 }
 
+/* A large batch is no longer in the processor's caches. */
+static inline __attribute__((always_inline)) void expect_change(const struct merging *m,
+                                                                const struct sorted_change *c)
+{
+    enum { AHEAD = 12, LINE = 64 };
+    if (m->end - c > AHEAD) {
+        __builtin_prefetch(c[AHEAD].key);
+        __builtin_prefetch(c[AHEAD].key + LINE);
+    }
+}
+
 static void add_change(struct merging *m, const struct sorted_change *c)
 {
+    expect_change(m, c);
     if (!m->is_kept[c - m->first]) {
         return;
     }
@@ -368,8 +418,7 @@ static const struct sorted_change *merge_page(struct merging *m, struct page *p,
         done = at + (order == 0);
     }
     add_entries(m, p, done, p->count);
-    m->result.bytes -= page_bytes(p->count_max, p->size_max);
-    release_page(p);
+    drop_page(m, p);
     return c;
 }
 
@@ -379,6 +428,7 @@ static bool change_in_place(struct merging *m, struct listed_page *l, const stru
                             uint32_t *moves)
 {
     struct page *p = l->page;
+    expect_change(m, c);
     struct slice key = sorted_change_key(c);
     uint32_t at = entry_of_key(p, 0, key);
     uint32_t gone = at < p->count && compare_entry(p, at, key) == 0;
@@ -436,9 +486,14 @@ static void merge_range(struct merging *m)
     struct pages *old = &m->old;
     const struct sorted_change *c = m->first;
     const struct sorted_change *end = m->end;
+    bool is_dense = (size_t)(end - c) > 2 * (size_t)old->count; /* most pages change */
     uint32_t done = 0;
     for (uint32_t page = 0, ahead = 0, moves = 0; c < end && done < old->count;) {
-        if (end - c > PAGES_AHEAD) { /* pages before `done` may be freed, and are not looked at */
+        if (is_dense) {
+            for (ahead = ahead > page ? ahead : page; ahead < page + PAGES_AHEAD; ahead++) {
+                prefetch_if(ahead + 1 < old->count, old, ahead + 1);
+            }
+        } else if (end - c > PAGES_AHEAD) { /* pages before `done` may be freed, and are not read */
             uint32_t before = ahead > page ? ahead : page;
             ahead = page_of_key(old, before, sorted_change_key(c + PAGES_AHEAD));
             prefetch_if(ahead != before, old, ahead);
@@ -463,6 +518,7 @@ static void merge_range(struct merging *m)
     }
     cut(m, m->count);
     keep_pages(m, old, done, old->count);
+    free_unused(m);
 }
 
 static void *merge_in_thread(void *context)
