@@ -146,7 +146,8 @@ static int change_script(struct forked *f, const struct recorded *first, struct 
     int rc = load_script(f, b, &s, e);
     if (rc == 0 && before == NULL) {
         data_folder_set_budget(
-            &f->data, (struct store_budget){(size_t)s->options.graph->options.state_cache, 1});
+            &f->data,
+            (struct store_budget){(size_t)s->options.graph->options.state_cache, 1, false});
     }
     rc = rc == 0 ? forked_script_open(s, &how, e) : rc;
     if (rc == 0 && before == NULL && !b->is_first_of_run) {

@@ -6,15 +6,16 @@
 #include "base/lock.h"
 #include "base/memory.h"
 #include "pipeline/state/fragment.h"
+#include "pipeline/state/fragment_file.h"
 #include "pipeline/state/meta.h"
 #include "pipeline/state/parts.h"
 #include "pipeline/state/sorted_changes.h"
 
-#define FRAGMENT_BYTES (2 * MIB) /* of a fragment: it is in memory several times */
-#define SHARD_SHARE    4         /* one shard has at most 1 / SHARD_SHARE of the budget */
-#define LATER_SHARE    64        /* likewise, once there are fragments */
-#define COUNTED_SHARE  256       /* a shard counts its bytes whenever it has added this share */
-#define KIND_BYTES     3u        /* of a key: they tell its operator and kind of entry */
+#define FRAGMENT_BYTES (256 * KIB) /* of a fragment: it stays in the processor's cache */
+#define SHARD_SHARE    4           /* one shard has at most 1 / SHARD_SHARE of the budget */
+#define LATER_SHARE    64          /* likewise, once there are fragments */
+#define COUNTED_SHARE  256         /* a shard counts its bytes whenever it has added this share */
+#define KIND_BYTES     3u          /* of a key: they tell its operator and kind of entry */
 
 void delta_init(struct delta *d, struct store *store, uint32_t stage_count, size_t bytes_max)
 {
@@ -61,7 +62,11 @@ static int remove_fragments(struct store *store, uint64_t below_epoch, struct er
     struct store_key to = store_key_redo(below_epoch, 0);
     OWNED_BATCH *batch = store_batch_create();
     store_batch_remove_range(batch, STORE_REDO, store_key_slice(&from), store_key_slice(&to));
-    return store_write(store, batch, false, e);
+    int rc = store_write(store, batch, false, e);
+    if (rc == 0) { /* a store on disk syncs each write */
+        fragment_file_remove(store->fragments);
+    }
+    return rc;
 }
 
 int delta_begin(struct delta *d, uint64_t epoch, struct error *e)
@@ -115,11 +120,17 @@ static void end_fragment(struct cutting *c)
     struct delta *d = c->delta;
     struct slice fragment = buffer_slice(&c->fragment);
     struct store_key key = store_key_redo(d->epoch, d->fragment_count);
-    store_batch_put(c->unwritten, STORE_REDO, store_key_slice(&key), fragment);
+    uint64_t sums[2] = {d->checksum, hash_bytes(fragment.data, fragment.size)};
+    char reference[FRAGMENT_REFERENCE_BYTES];
+    struct slice value = fragment;
+    if (c->rc == 0 && d->store->fragments != NULL && !d->store->keeps_format) {
+        c->rc = fragment_file_add(d->store->fragments, fragment, sums[1], reference, c->error);
+        value = (struct slice){reference, sizeof reference};
+    }
+    store_batch_put(c->unwritten, STORE_REDO, store_key_slice(&key), value);
     if (c->is_sorted) {
         fragment_list_add(&d->sorted, d->fragment_count, fragment);
     }
-    uint64_t sums[2] = {d->checksum, hash_bytes(fragment.data, fragment.size)};
     d->checksum = hash_bytes(sums, sizeof sums);
     d->fragment_count++;
     buffer_clear(&c->fragment);
@@ -298,6 +309,9 @@ int delta_commit_into(struct delta *d, struct store_batch *batch, struct epoch_r
             forget_batch(d, i);
         }
     }
+    if (in_fragments && !d->has_failed) {
+        d->has_failed = fragment_file_seal(d->store->fragments, &d->failure) != 0;
+    }
     record->redo_fragments = d->fragment_count;
     record->redo_checksum = d->checksum;
     return tell_failure(d, e);
@@ -381,8 +395,14 @@ int delta_recover(struct store *store, const struct epoch_record *record, struct
 {
     int rc = FAILPOINT_RESULT(open_before_redo, e);
     struct slice none = {"", 0};
+    if (record == NULL || record->redo_fragments == 0) {
+        fragment_file_remove(store->fragments); /* first, since the disk may be full */
+    }
     rc = rc == 0 ? parts_forget(store, record == NULL ? 0 : record->number, e) : rc;
     int some = rc == 0 ? store_has_any(store, STORE_REDO, none, none, e) : rc;
+    if (some == 0) {
+        fragment_file_remove(store->fragments);
+    }
     if (some <= 0) {
         return some;
     }

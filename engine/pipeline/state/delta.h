@@ -8,6 +8,8 @@
  *     add (worker, per stage and shard) ──► batch ─┬─► into the epoch's batch      (small)
  *                                                  └─► REDO (n, fragment), then applied (large)
  *
+ * A store on disk has the fragments in a file, to which REDO refers (fragment_file.h).
+ *
  * New parts (parts.h) need no fragments: many of them are written ahead, to their own family.
  *
  * delta_recover, on opening: fragments that the newest commit names are applied, perhaps a second

@@ -1,6 +1,7 @@
 #include "pipeline/state/fragment.h"
 
 #include "base/check.h"
+#include "pipeline/state/fragment_file.h"
 #include "pipeline/state/meta.h"
 
 #define OF_PARTS 0x10u
@@ -36,6 +37,9 @@ int fragment_read(struct store *store, uint64_t epoch, uint32_t number, struct b
 {
     struct store_key key = store_key_redo(epoch, number);
     int rc = store_get(store, STORE_REDO, store_key_slice(&key), bytes, e);
+    if (rc == 0 && store->fragments != NULL) {
+        return fragment_file_resolve(store->fragments, bytes, e);
+    }
     return rc != MILL_ENOENT ? rc
                              : error_set(e, MILL_ECORRUPT,
                                          "a part of the state change of the last batch is missing");

@@ -1,5 +1,5 @@
 /*
- * A fragment of an epoch's large change (delta.h), as it is in REDO:
+ * A fragment of an epoch's large change (delta.h), as it is in REDO or in fragment_file.h:
  *
  *     for each change:  enum store_change u8 (+ 0x10: of PARTS), key as a string, value as a string
  *
@@ -23,6 +23,6 @@ struct fragment_change {
 void fragment_add(struct buffer *fragment, const struct fragment_change *c);
 /** @return 1, 0 at the end, MILL_ECORRUPT */
 int fragment_next(struct reader *fragment, struct fragment_change *c, struct error *e);
-/** Append a fragment's bytes to a buffer. @return 0, MILL_ECORRUPT, MILL_EIO */
+/** Read a fragment into an empty buffer. @return 0, MILL_ECORRUPT, MILL_EIO */
 int fragment_read(struct store *store, uint64_t epoch, uint32_t number, struct buffer *bytes,
                   struct error *e);

@@ -65,6 +65,7 @@ struct store_budget {
     /** For data read from disk, with its indexes and filters: LIMIT_BLOCK_CACHE_BYTES at first. */
     size_t cache_bytes;
     uint32_t threads; /**< for a large write, with the caller's: 1 at first */
+    bool has_rows;    /**< the job keeps rows that change, so it will read what it loads */
 };
 
 /** One store's functions; use the store_ functions below instead. */
@@ -89,6 +90,7 @@ struct store {
     const struct store_ops *ops;
     struct store *viewed; /**< the store that this store is a view of; else NULL */
     bool keeps_format;    /**< set before a write: an earlier release can read what is written */
+    struct fragment_file *fragments; /**< NULL in a view and in memory */
 };
 
 /** First member of every implementation's iterator. */

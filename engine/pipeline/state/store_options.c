@@ -13,7 +13,7 @@
  * look like a leak. Not less either: each one that is full begins a new log. */
 #define SMALL_MEMTABLE_BYTES (256 * KIB)
 #define SMALL_MEMTABLE_COUNT 8
-/* A fragment of a large change fills a memtable, however large it is: the next but one waits. */
+/* Larger records of the change log are files. */
 #define REDO_MEMTABLE_BYTES (2 * MIB)
 #define REDO_MEMTABLE_COUNT 2
 #define REDO_LEVEL0_FILES   24

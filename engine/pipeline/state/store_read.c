@@ -187,8 +187,7 @@ int store_read_get_many(struct store *base, struct store_lookup *l, struct error
         rocksdb_pinnableslice_destroy(values[i]);
     }
     if (has_recent) {
-        recent_release(s->recent, &view);
-        recent_note_found(s->recent, bytes_found(l));
+        recent_release(s->recent, &view, bytes_found(l));
     }
     if (rc != 0) {
         memset(l->found, 0, l->count * sizeof *l->found);

@@ -6,6 +6,7 @@
 #include "base/lock.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/state/fragment_file.h"
 #include "pipeline/state/recent/recent.h"
 #include "pipeline/state/store_bulk.h"
 #include "pipeline/state/store_database.h"
@@ -141,6 +142,7 @@ static void rocksdb_store_close(struct store *base)
     }
     store_order_destroy(s->order);
     recent_destroy(s->recent);
+    fragment_file_destroy(base->fragments);
     rocksdb_writebatch_destroy(s->batch);
     pthread_mutex_destroy(&s->writing);
     rocksdb_flushoptions_destroy(s->flush);
@@ -160,7 +162,6 @@ struct writing {
     const struct store_batch *batch; /* NULL: the changes are only in a bulk file of STATE */
     struct store_bulk bulk;
     struct sorted_changes recent; /* with bulk.is_state_recent */
-    bool removes_fragments;
 };
 
 static void add_change(void *context, enum store_change change, enum store_family f,
@@ -181,7 +182,6 @@ static void add_change(void *context, enum store_change change, enum store_famil
         rocksdb_writebatch_delete_cf(s->batch, handle, key.data, key.size);
         break;
     case STORE_REMOVE_RANGE:
-        w->removes_fragments = w->removes_fragments || f == STORE_REDO;
         rocksdb_writebatch_delete_range_cf(s->batch, handle, key.data, key.size, value.data,
                                            value.size);
         break;
@@ -291,19 +291,6 @@ static int fail_when_told(struct error *e)
     return rc == MILL_EIO ? error_set(e, MILL_ESYNC, "failpoint commit_write: EIO") : rc;
 }
 
-/* RocksDB would keep the files of removed fragments until further ones come. A compaction that
- * fails is reported by the next write. */
-static void free_fragments(struct rocksdb_store *s)
-{
-    if (s->has_tiers && store_table_bytes(s, STORE_REDO) > STORE_STEP_BYTES) {
-        rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
-        rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
-        rocksdb_compact_range_cf_opt(s->db, store_handle(s, STORE_REDO), options, NULL, 0,
-                                     CHANGE_LOG_PREFIX, CHANGE_LOG_PREFIX_BYTES);
-        rocksdb_compactoptions_destroy(options);
-    }
-}
-
 static int rocksdb_store_write(struct store *base, const struct store_batch *b, bool sync,
                                struct error *e)
 {
@@ -316,9 +303,6 @@ static int rocksdb_store_write(struct store *base, const struct store_batch *b, 
     rc = rc == 0 ? store_bulk_write(&w.bulk, w.store, b, is_recent, e) : rc;
     rc = rc == 0 ? write_batch(&w, e) : rc;
     sorted_changes_deinit(&w.recent);
-    if (rc == 0 && w.removes_fragments) {
-        free_fragments(w.store);
-    }
     return rc;
 }
 
@@ -344,7 +328,7 @@ static int rocksdb_store_write_sorted(struct store *base, const struct store_sor
 static void rocksdb_store_set_budget(struct store *base, struct store_budget b)
 {
     struct rocksdb_store *s = (struct rocksdb_store *)base;
-    recent_set_cache(s, b.cache_bytes);
+    recent_set_budget(s, b);
     atomic_store(&s->threads, b.threads);
 }
 
@@ -398,8 +382,9 @@ static int rocksdb_store_copy(struct store *base, const char *path, struct error
         rocksdb_checkpoint_create(checkpoint, path, UINT64_MAX, &text);
         rocksdb_checkpoint_object_destroy(checkpoint);
     }
-    return text == NULL ? change_log_copy(&s->recent->log, s, path, e)
-                        : store_status_fail(path, store_status_of(text), text, e);
+    rc = text == NULL ? change_log_copy(&s->recent->log, s, path, e)
+                      : store_status_fail(path, store_status_of(text), text, e);
+    return rc == 0 ? fragment_file_copy(base->fragments, path, e) : rc;
 }
 
 static const struct store_ops rocksdb_store_ops = {
@@ -425,6 +410,7 @@ static int open_store(const char *path, bool create, bool is_scratch, struct sto
     }
     struct rocksdb_store *s = memory_zero(1, sizeof *s);
     s->base.ops = &rocksdb_store_ops;
+    s->base.fragments = fragment_file_create(path);
     s->path = memory_text(path);
     s->is_scratch = is_scratch;
     s->cache = rocksdb_cache_create_lru(LIMIT_BLOCK_CACHE_BYTES);

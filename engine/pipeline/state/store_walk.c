@@ -174,7 +174,7 @@ void store_walk_end(struct store_iterator *base)
         rocksdb_readoptions_destroy(w->read);
     }
     if (w->has_view) {
-        recent_release(w->store->recent, &w->view);
+        recent_release(w->store->recent, &w->view, 0);
     }
     atomic_fetch_sub(&w->store->iterators, 1);
     memory_free(w->to);

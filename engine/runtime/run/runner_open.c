@@ -47,6 +47,15 @@ static void open_receivers(struct runner *r)
     receivers_open(&r->receivers, &options, r->now->job.graph, r->now->job.sources);
 }
 
+static bool has_tables(const struct graph *g)
+{
+    bool has = false;
+    for (uint32_t i = 0; i < g->source_count && !has; i++) {
+        has = g->sources[i].is_table;
+    }
+    return has;
+}
+
 int runner_open(struct runner *r, const struct runner_options *options, struct error *e)
 {
     int64_t now_us = clock_elapsed_us();
@@ -61,8 +70,9 @@ int runner_open(struct runner *r, const struct runner_options *options, struct e
                                     options->fresh, e);
     if (rc == 0) {
         const struct graph_options *o = &options->job.graph->options;
-        data_folder_set_budget(
-            &r->data, (struct store_budget){(size_t)o->state_cache, pool_worker_count(o->workers)});
+        data_folder_set_budget(&r->data, (struct store_budget){(size_t)o->state_cache,
+                                                               pool_worker_count(o->workers),
+                                                               has_tables(options->job.graph)});
     }
     struct driver_callbacks callbacks = runner_callbacks(r);
     struct job_options job = options->job;

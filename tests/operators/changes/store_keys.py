@@ -9,7 +9,7 @@ from harness import check
 ROCKSDB = ctypes.CDLL(ctypes.util.find_library("rocksdb"))
 LOG_PREFIX = b"\xff" * 9  # engine/pipeline/state/recent/change_log.h
 REMOVAL = 0x80000000
-NAMES_FILE, IS_PACKED = 1, 2  # the first byte of a record
+NAMES_FILE, IS_PACKED = 1, 2  # bits of the first byte of a record
 
 
 def call(name, *arguments, result=ctypes.c_void_p):
@@ -51,12 +51,12 @@ def apply_changes(changes, keys):
 
 
 def changes_of(folder, key, record):
-    if record[0] == NAMES_FILE:
-        return (folder / f"changes-{int.from_bytes(key[len(LOG_PREFIX):], 'big')}").read_bytes()
-    if record[0] == IS_PACKED:
-        return subprocess.run(["zstd", "-d"], input=record[1:], stdout=subprocess.PIPE,
-                              check=True).stdout
-    return record[1:]
+    changes = record[1:]
+    if record[0] & NAMES_FILE:
+        changes = (folder / f"changes-{int.from_bytes(key[len(LOG_PREFIX):], 'big')}").read_bytes()
+    if record[0] & IS_PACKED:
+        return subprocess.run(["zstd", "-d"], input=changes, stdout=subprocess.PIPE, check=True).stdout
+    return changes
 
 
 def of_state(folder):

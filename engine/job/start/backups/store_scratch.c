@@ -14,6 +14,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "pipeline/state/fragment_file.h"
 #include "pipeline/state/store_folder.h"
 
 #define PREFIX    "tidemill-reading-"
@@ -65,7 +66,8 @@ static int add_file(const struct store_scratch *s, const char *absolute, const c
 {
     OWNED char *from = text_path(absolute, name);
     OWNED char *to = text_path(s->folder, name);
-    if (text_ends_with(name, ".sst") || text_starts_with(name, "changes-")) {
+    if (text_ends_with(name, ".sst") || text_starts_with(name, "changes-") ||
+        strcmp(name, FRAGMENT_FILE_NAME) == 0) {
         return symlink(from, to) == 0 ? 0 : error_set_system(e, errno, "cannot link %s", to);
     }
     bool is_read = text_ends_with(name, ".log") || text_starts_with(name, "MANIFEST-") ||

@@ -22,6 +22,7 @@
 
 struct allowance {
     uint64_t cache_bytes; /**< the option state_cache */
+    bool has_rows;        /**< store_budget */
 
     /* Of the current sample of writes. */
     uint64_t written; /**< bytes */
@@ -39,14 +40,20 @@ static inline uint64_t allowance_max(const struct allowance *a)
     return min_u64(ALLOWANCE_OWN_BYTES + a->cache_bytes / 4 * 3, ALLOWANCE_RECENT_MAX);
 }
 
-/** @param table_bytes  of STATE on the disk, with old versions */
-static inline void allowance_note_write(struct allowance *a, uint64_t bytes, uint64_t table_bytes)
+/** @return whether allowance_end_sample is due */
+static inline bool allowance_note_write(struct allowance *a, uint64_t bytes)
 {
     a->written += bytes;
-    if (a->written >= ALLOWANCE_SAMPLE_BYTES) {
-        a->may_fit = a->found >= a->written / 3 && table_bytes < allowance_max(a);
-        a->written = a->found = 0;
-    }
+    return a->written >= ALLOWANCE_SAMPLE_BYTES;
+}
+
+/** Rows are loaded before they change, and should still be in the pages then.
+ *  @param table_bytes  of STATE on the disk, with old versions */
+static inline void allowance_end_sample(struct allowance *a, uint64_t table_bytes)
+{
+    bool is_read = a->found >= a->written / 3 || (a->has_rows && table_bytes == 0);
+    a->may_fit = is_read && table_bytes < allowance_max(a);
+    a->written = a->found = 0;
 }
 
 static inline void allowance_note_merge(struct allowance *a, uint64_t bytes, int64_t grown)

@@ -28,11 +28,13 @@ static void *run_thread(void *context)
     return NULL;
 }
 
-void catch_up_begin(struct catch_up *c, struct rocksdb_store *s, const struct pages *p)
+void catch_up_begin(struct catch_up *c, struct rocksdb_store *s, const struct pages *p,
+                    bool compresses)
 {
     check(!c->has_thread);
     if (store_bulk_is_worth_a_file(s, STORE_STATE, p->bytes)) {
         prepare_file(c, s, p);
+        c->file.is_compressed = compresses;
         c->has_thread = thread_try_start(&c->thread, run_thread, c) == 0;
     }
 }

@@ -30,7 +30,8 @@ struct catch_up {
 };
 
 /** Start the thread, if the pages are worth a file. @param p  borrowed until catch_up_finish */
-void catch_up_begin(struct catch_up *c, struct rocksdb_store *s, const struct pages *p);
+void catch_up_begin(struct catch_up *c, struct rocksdb_store *s, const struct pages *p,
+                    bool compresses);
 
 /** Whether catch_up_finish would have to wait for the thread. */
 bool catch_up_is_busy(struct catch_up *c);

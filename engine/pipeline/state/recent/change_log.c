@@ -20,17 +20,18 @@
 
 #define FILE_PREFIX "changes-"
 /* A file costs two more syncs. A value in RocksDB is copied three times, and written twice. */
-#define FILE_BYTES_MIN   (1 * MIB)
-#define WRITE_BYTES      (128 * KIB) /* of a file, written at a time */
-#define PACKED_BYTES_MIN (2 * KIB)
-#define PACKED_BYTES_MAX (1 * MIB) /* a job with larger changes has no time to spare */
+#define FILE_BYTES_MIN        (1 * MIB)
+#define WRITE_BYTES           (128 * KIB) /* of a file, written at a time */
+#define PACKED_BYTES_MIN      (2 * KIB)
+#define PACKED_BYTES_MAX      (1 * MIB) /* a job with larger changes has no time to spare */
+#define PACKED_FILE_BYTES_MIN (128 * KIB)
 
 #define IS_REMOVAL   0x80000000u
 #define HEADER_BYTES (2 * sizeof(uint32_t))
 
 #define KEY_BYTES (CHANGE_LOG_PREFIX_BYTES + sizeof(uint64_t))
 
-enum record_kind { RECORD_HAS_CHANGES, RECORD_NAMES_FILE, RECORD_IS_PACKED };
+enum record_kind { RECORD_HAS_CHANGES, RECORD_NAMES_FILE, RECORD_IS_PACKED, RECORD_NAMES_PACKED };
 
 static char *path_of(const char *folder, uint64_t number)
 {
@@ -63,6 +64,13 @@ static void encode_change(struct buffer *into, const struct sorted_change *c)
     into->size += HEADER_BYTES + size;
 }
 
+static void add_size_and_sum(struct buffer *record, uint64_t size, uint64_t checksum)
+{
+    int rc = bytes_add_u64(record, size);
+    rc = rc == 0 ? bytes_add_u64(record, checksum) : rc;
+    check(rc == 0);
+}
+
 /* Write the changes to the file, and add its size and checksum to the record. */
 static int fill_file(struct disk_file *file, const struct sorted_changes *changes,
                      struct buffer *record, struct error *e)
@@ -72,6 +80,7 @@ static int fill_file(struct disk_file *file, const struct sorted_changes *change
     uint64_t size = 0;
     int rc = 0;
     for (uint32_t i = 0; i < changes->count && rc == 0; i++) {
+        sorted_changes_expect(changes, i);
         encode_change(&pending, &changes->items[i]);
         if (pending.size >= WRITE_BYTES || i + 1 == changes->count) {
             XXH3_64bits_update(sum, pending.data, pending.size);
@@ -80,15 +89,14 @@ static int fill_file(struct disk_file *file, const struct sorted_changes *change
             buffer_clear(&pending);
         }
     }
-    int added = bytes_add_u64(record, size);
-    added = added == 0 ? bytes_add_u64(record, XXH3_64bits_digest(sum)) : added;
-    check(added == 0);
+    add_size_and_sum(record, size, XXH3_64bits_digest(sum));
     XXH3_freeState(sum);
     return rc;
 }
 
+/* @param frame  the changes, packed; empty: they are written as they are */
 static int write_file(const char *folder, uint64_t number, const struct sorted_changes *changes,
-                      struct buffer *record, struct error *e)
+                      struct slice frame, struct buffer *record, struct error *e)
 {
     OWNED char *path = path_of(folder, number);
     struct disk_file file = {.fd = -1};
@@ -96,7 +104,14 @@ static int write_file(const char *folder, uint64_t number, const struct sorted_c
     /* An old file of this name may be linked into a backup, and must not be overwritten. */
     int rc = disk_remove(&disk_real, path, &why);
     rc = rc == 0 ? disk_open(&disk_real, path, DISK_CREATE, &file, &why) : rc;
-    rc = rc == 0 ? fill_file(&file, changes, record, &why) : rc;
+    buffer_clear(record);
+    (void)!bytes_add_u8(record, frame.size > 0 ? RECORD_NAMES_PACKED : RECORD_NAMES_FILE);
+    if (frame.size > 0) {
+        add_size_and_sum(record, frame.size, hash_bytes(frame.data, frame.size));
+        rc = rc == 0 ? disk_write(&disk_real, &file, frame.data, frame.size, 0, &why) : rc;
+    } else {
+        rc = rc == 0 ? fill_file(&file, changes, record, &why) : rc;
+    }
     rc = rc == 0 ? disk_sync(&disk_real, &file, &why) : rc;
     disk_close(&disk_real, &file);
     rc = rc == 0 ? disk_sync_folder(&disk_real, folder, &why) : rc;
@@ -117,23 +132,26 @@ int change_log_add(struct change_log *l, struct rocksdb_store *s,
     }
     bool is_file = size >= failpoint_limit("TIDEMILL_TEST_CHANGES_FILE_BYTES", FILE_BYTES_MIN);
     OWNED_BUFFER record = {.max = SIZE_MAX / 2};
-    int rc = bytes_add_u8(&record, is_file ? RECORD_NAMES_FILE : RECORD_HAS_CHANGES);
+    int rc = bytes_add_u8(&record, RECORD_HAS_CHANGES);
     check(rc == 0);
     for (uint32_t i = 0; i < changes->count && !is_file; i++) {
         encode_change(&record, &changes->items[i]);
-    }
-    rc = is_file ? write_file(s->path, l->next, changes, &record, e) : 0;
-    if (rc != 0) {
-        return rc;
-    }
-    if (is_file) {
-        note_file(l, l->next);
     }
     struct slice value = buffer_slice(&record);
     if (!is_file && size <= PACKED_BYTES_MAX &&
         size >= failpoint_limit("TIDEMILL_TEST_PACKED_BYTES", PACKED_BYTES_MIN)) {
         value = value_codec_pack(&l->codec, value, RECORD_IS_PACKED);
     }
+    bool is_packed = value.data[0] == RECORD_IS_PACKED;
+    if (is_file || (is_packed && value.size >= PACKED_FILE_BYTES_MIN)) {
+        rc = write_file(s->path, l->next, changes, slice_after(value, 1), &record, e);
+        if (rc != 0) {
+            return rc;
+        }
+        note_file(l, l->next);
+        value = buffer_slice(&record);
+    }
+    l->is_quiet = !is_file;
     char key[KEY_BYTES];
     write_key(key, l->next++);
     rocksdb_writebatch_put_cf(s->batch, store_handle(s, STORE_REDO), key, sizeof key, value.data,
@@ -245,18 +263,19 @@ static int read_record(struct opening *o, struct slice key, struct slice record,
 {
     struct reader in = reader_of(record);
     uint8_t kind = reader_u8(&in);
-    if (key.size != KEY_BYTES || kind > RECORD_IS_PACKED) {
+    if (key.size != KEY_BYTES || kind > RECORD_NAMES_PACKED) {
         return report_damage(o->store->path, "damaged", e);
     }
     uint64_t number = bytes_get_u64(key.data + CHANGE_LOG_PREFIX_BYTES);
-    if (kind == RECORD_NAMES_FILE) {
+    if (kind == RECORD_NAMES_FILE || kind == RECORD_NAMES_PACKED) {
         int rc = read_file(o->store, number, &in, &o->file, e);
         if (rc != 0) {
             return rc;
         }
         note_file(o->log, number);
         reader_init(&in, o->file.data, o->file.size);
-    } else if (kind == RECORD_IS_PACKED) {
+    }
+    if (kind == RECORD_IS_PACKED || kind == RECORD_NAMES_PACKED) {
         struct slice bytes = reader_bytes(&in, reader_left(&in));
         if (!value_codec_unpack(&o->log->codec, &bytes, o->file.max)) {
             return report_damage(o->store->path, "damaged", e);

@@ -4,6 +4,7 @@
  *     REDO:  nine bytes 0xff, number u64  ->  0 u8, the changes
  *                                         or  1 u8, size u64, checksum u64 of changes-NUMBER
  *                                         or  2 u8, a zstd frame of the changes
+ *                                         or  3 u8, as 1, and the file has such a frame
  *
  *     a change:  key size u32 (+ 0x80000000: a removal), value size u32, key, value
  *
@@ -13,7 +14,8 @@
  *
  * A large record is a file, because RocksDB would copy it three times, write it twice, and checksum
  * it slowly. A small record is not, because a file costs two more syncs in each commit. It
- * is packed instead: such records are most of what a quiet job writes.
+ * is packed instead: such records are most of what a quiet job writes. If it is still large then,
+ * it is a packed file.
  *
  * @thread any, with s->writing held
  */
@@ -36,6 +38,7 @@ struct change_log {
     uint64_t *files;    /**< numbers of the records' files, ascending */
     uint32_t file_count;
     uint32_t file_capacity;
+    bool is_quiet; /**< the last record was so small that the job has time to pack */
     struct value_codec codec;
 };
 

@@ -64,9 +64,10 @@ void recent_share(struct recent *r, struct recent_view *v)
     recent_view_init(v, pages_share(r->pages), pages_share(r->older));
 }
 
-void recent_release(struct recent *r, struct recent_view *v)
+void recent_release(struct recent *r, struct recent_view *v, size_t found)
 {
     LOCKED(&r->lock);
+    r->allowance.found += found;
     for (int layer = 0; layer < VIEW_LAYERS; layer++) {
         pages_release(v->pages[layer]);
     }
@@ -83,25 +84,21 @@ static void fit_cache(struct rocksdb_store *s)
     }
 }
 
-void recent_set_cache(struct rocksdb_store *s, size_t bytes)
+void recent_set_budget(struct rocksdb_store *s, struct store_budget b)
 {
     LOCKED(&s->recent->lock);
-    s->recent->allowance.cache_bytes = bytes;
+    s->recent->allowance.cache_bytes = b.cache_bytes;
+    s->recent->allowance.has_rows = b.has_rows;
     fit_cache(s);
-}
-
-void recent_note_found(struct recent *r, size_t bytes)
-{
-    LOCKED(&r->lock);
-    r->allowance.found += bytes;
 }
 
 /* Tell the allowance of a batch. @return how large it may be, to become a recent change */
 static size_t weigh_batch(struct rocksdb_store *s, size_t bytes)
 {
-    uint64_t table_bytes = store_table_bytes(s, STORE_STATE);
     LOCKED(&s->recent->lock);
-    allowance_note_write(&s->recent->allowance, bytes, table_bytes);
+    if (allowance_note_write(&s->recent->allowance, bytes)) {
+        allowance_end_sample(&s->recent->allowance, store_table_bytes(s, STORE_STATE));
+    }
     return allowance_is_large(&s->recent->allowance) ? 2 * BATCH_BYTES_MAX : BATCH_BYTES_MAX;
 }
 
@@ -155,24 +152,6 @@ static bool find_last(struct rocksdb_store *s, const struct slice range[2], uint
     return is_known;
 }
 
-bool recent_tables_may_have(struct rocksdb_store *s, struct slice key)
-{
-    struct group_ends *ends = s->recent->ends;
-    struct slice header = group_ends_find_unknown(ends, key);
-    if (header.size > 0) {
-        char next[DEADLINE_KEY_HEADER_BYTES];
-        char *group = next + header.size - sizeof(uint16_t);
-        memcpy(next, header.data, header.size);
-        bytes_put_u16(group, (uint16_t)(bytes_get_u16(group) + 1));
-        const struct slice range[] = {header, {next, header.size}};
-        OWNED_BUFFER found = {.max = LIMIT_RECORD_BYTES_MAX};
-        bool is_known = find_last(s, range, GROUP_SKIPPED_MAX, &found);
-        struct slice last = buffer_slice(&found);
-        group_ends_note_last(ends, key, is_known ? &last : NULL);
-    }
-    return !group_ends_is_beyond(ends, key);
-}
-
 /* Returns the time after a sequence's last time in the tables; UINT64_MAX if it is not known. */
 static uint64_t find_end(struct rocksdb_store *s, uint32_t sequence)
 {
@@ -206,6 +185,27 @@ static bool is_before_end(struct rocksdb_store *s, struct slice key)
     return !time_bounds_is_past_end(bounds, k);
 }
 
+bool recent_tables_may_have(struct rocksdb_store *s, struct slice key)
+{
+    if (!is_before_end(s, key)) {
+        return false;
+    }
+    struct group_ends *ends = s->recent->ends;
+    struct slice header = group_ends_find_unknown(ends, key);
+    if (header.size > 0) {
+        char next[DEADLINE_KEY_HEADER_BYTES];
+        char *group = next + header.size - sizeof(uint16_t);
+        memcpy(next, header.data, header.size);
+        bytes_put_u16(group, (uint16_t)(bytes_get_u16(group) + 1));
+        const struct slice range[] = {header, {next, header.size}};
+        OWNED_BUFFER found = {.max = LIMIT_RECORD_BYTES_MAX};
+        bool is_known = find_last(s, range, GROUP_SKIPPED_MAX, &found);
+        struct slice last = buffer_slice(&found);
+        group_ends_note_last(ends, key, is_known ? &last : NULL);
+    }
+    return !group_ends_is_beyond(ends, key);
+}
+
 /* --- merging --- */
 
 static void note_key(struct recent *r, struct slice key)
@@ -233,6 +233,7 @@ void recent_merge(struct rocksdb_store *s, const struct sorted_changes *changes)
     uint64_t bytes = 0;
     int64_t before = (int64_t)r->pages->bytes;
     for (uint32_t i = 0; i < changes->count; i++) {
+        sorted_changes_expect(changes, i);
         bytes += (uint64_t)changes->items[i].key_size + changes->items[i].value_size;
         if (!changes->items[i].is_removal) {
             note_key(r, sorted_change_key(&changes->items[i]));
@@ -347,7 +348,8 @@ static int catch_up_if_due(struct rocksdb_store *s, struct error *e)
     /* Small pages are soon filled again. Keeping them would only collect keys that are not used. */
     set_aside(r, !has_full_pages(r) && r->log.bytes >= 2 * r->pages->bytes &&
                      r->log.bytes <= LOG_FACTOR * r->pages->bytes);
-    catch_up_begin(&r->catch_up, s, r->older);
+    /* The file of kept pages is hardly read. */
+    catch_up_begin(&r->catch_up, s, r->older, r->has_kept && r->log.is_quiet);
     bool may_go_on = r->catch_up.has_thread && has_room_for_both(r);
     return may_go_on ? 0 : finish_older(s, e);
 }

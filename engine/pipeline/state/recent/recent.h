@@ -48,15 +48,13 @@ int recent_open(struct rocksdb_store *s, struct error *e);
 /** Call this before the store is closed. A file that is being written is waited for, and used. */
 void recent_close(struct rocksdb_store *s);
 
-/** @param bytes  the option state_cache. No lock is held */
-void recent_set_cache(struct rocksdb_store *s, size_t bytes);
-
-/** Count the entries that a lookup has found in STATE. No lock is held. */
-void recent_note_found(struct recent *r, size_t bytes);
+/** No lock is held. */
+void recent_set_budget(struct rocksdb_store *s, struct store_budget b);
 
 /** With `lock` held. The view stays as it is now. @owns the caller, until recent_release */
 void recent_share(struct recent *r, struct recent_view *v);
-void recent_release(struct recent *r, struct recent_view *v);
+/** No lock is held. @param found  bytes of the entries that a lookup has found in STATE */
+void recent_release(struct recent *r, struct recent_view *v, size_t found);
 
 /** With `lock` held. @return false only if the tables do not have the key */
 bool recent_tables_may_have(struct rocksdb_store *s, struct slice key);

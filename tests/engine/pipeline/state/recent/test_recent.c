@@ -500,25 +500,6 @@ static void a_large_batch_stays_recent_if_that_spares_the_tables(void **state)
     assert_same(x->store, x->model, none, none);
 }
 
-static void removed_fragments_leave_the_disk_and_the_log_stays(void **state)
-{
-    struct fixture *x = *state;
-    const struct rocksdb_store *s = (struct rocksdb_store *)x->store;
-    OWNED_BATCH *b = store_batch_create();
-    OWNED char *value = memory_zero(1, MIB);
-    write_large(x, 1, 10);
-    for (char i = 1; i <= 30; i++) {
-        store_batch_put(b, STORE_REDO, (struct slice){&i, 1}, (struct slice){value, MIB});
-        assert_int_equal(store_write(x->store, b, true, NULL), 0);
-        store_batch_clear(b);
-    }
-    store_batch_remove_range(b, STORE_REDO, slice_of("\1"), slice_of("z"));
-    assert_int_equal(store_write(x->store, b, true, NULL), 0);
-    assert_int_equal(store_table_bytes(s, STORE_REDO) < MIB, s->has_tiers);
-    assert_int_equal(open_again(x), 0);
-    assert_large(x->store, 1, 10);
-}
-
 /* With the smaller limit for batches, a thread writes the pages while the next batches come. */
 static void pages_that_are_kept_do_what_memory_does(void **state)
 {
@@ -590,6 +571,23 @@ static void a_file_must_be_as_its_record_says_and_others_are_removed(void **stat
     assert_int_equal(open_again(x), 0);
     assert_large(x->store, 1, MIB);
     assert_int_equal(disk_read(&disk_real, stale, &bytes, NULL), MILL_ENOENT);
+}
+
+static void a_packed_record_that_is_large_is_a_file(void **state)
+{
+    struct fixture *x = *state;
+    OWNED char *path = text_path(x->path, "changes-1");
+    OWNED char *value = memory_zero(1, 600 * KIB);
+    OWNED_BATCH *b = store_batch_create();
+    struct disk_entry file;
+    chance_bytes(&x->chance, value, 200 * KIB);
+    store_batch_put(b, STORE_STATE, slice_of("key"), (struct slice){value, 600 * KIB});
+    assert_int_equal(store_write(x->store, b, true, NULL), 0);
+    assert_int_equal(store_write(x->model, b, true, NULL), 0);
+    assert_int_equal(open_again(x), 0);
+    assert_int_equal(disk_stat(&disk_real, path, &file, NULL), 0);
+    assert_in_range(file.size, 128 * KIB, 300 * KIB);
+    assert_same(x->store, x->model, none, none);
 }
 
 /* --- earlier releases --- */
@@ -773,9 +771,9 @@ TEST_SUITE()
         TEST(deadlines_that_come_and_go_leave_nothing),
         TEST(a_walk_does_not_pass_what_was_removed_long_ago),
         TEST(the_pages_and_the_log_stay_within_their_limits),
-        TEST(removed_fragments_leave_the_disk_and_the_log_stays),
         TEST(pages_that_are_kept_do_what_memory_does),
         TEST(a_large_batch_stays_recent_if_that_spares_the_tables),
+        TEST(a_packed_record_that_is_large_is_a_file),
         TEST(a_copy_has_the_files_of_the_log),
         TEST(a_file_must_be_as_its_record_says_and_others_are_removed),
         TEST(the_log_needs_no_new_family_and_walks_do_not_find_it),
