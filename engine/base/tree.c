@@ -64,7 +64,7 @@ int tree_copy(const char *from, const char *to, struct error *e)
     return rc == 0 ? disk_sync_folder(&disk_real, to, e) : rc;
 }
 
-static int link_file(const char *from, const char *to, struct error *e)
+int tree_link_file(const char *from, const char *to, struct error *e)
 {
     if (link(from, to) == 0 || errno == ENOENT) {
         return 0;
@@ -88,7 +88,7 @@ int tree_link(const char *from, const char *to, struct error *e)
     }
     FOR_EACH_FILE (file, &disk_real, from, &rc, e) {
         OWNED char *copy = text_path(to, file.name);
-        rc = is_folder(file.path) ? 0 : link_file(file.path, copy, e);
+        rc = is_folder(file.path) ? 0 : tree_link_file(file.path, copy, e);
     }
     return rc == MILL_ENOENT ? 0 : rc;
 }

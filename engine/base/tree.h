@@ -14,6 +14,8 @@
  * @return 0, also if `from` is not there; MILL_ENOSPC, MILL_EIO
  */
 int tree_link(const char *from, const char *to, struct error *e);
+/** The same for one file. */
+int tree_link_file(const char *from, const char *to, struct error *e);
 
 /**
  * Copy a file, or a folder, and sync it. Symbolic links are followed.

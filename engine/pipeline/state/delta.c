@@ -62,8 +62,8 @@ static int remove_fragments(struct store *store, uint64_t below_epoch, struct er
     struct store_key to = store_key_redo(below_epoch, 0);
     OWNED_BATCH *batch = store_batch_create();
     store_batch_remove_range(batch, STORE_REDO, store_key_slice(&from), store_key_slice(&to));
-    int rc = store_write(store, batch, false, e);
-    if (rc == 0) { /* a store on disk syncs each write */
+    int rc = store_write(store, batch, store->fragments != NULL, e);
+    if (rc == 0) {
         fragment_file_remove(store->fragments);
     }
     return rc;
@@ -391,27 +391,37 @@ int delta_committed(struct delta *d, const struct epoch_record *record, struct e
     return rc;
 }
 
+/* Removal is one write, so the fragments of a commit are either all there or all gone.
+ * @return 1: they are there; 0; or an error */
+static int has_fragments(struct store *store, const struct epoch_record *record, struct error *e)
+{
+    if (record == NULL || record->redo_fragments == 0) {
+        return 0;
+    }
+    struct store_key first = store_key_redo(record->number, 0);
+    OWNED_BUFFER bytes = {.max = FRAGMENT_BYTES_MAX};
+    struct error cause = {0};
+    int rc = store_get(store, STORE_REDO, store_key_slice(&first), &bytes, &cause);
+    return rc == 0 || rc == MILL_ENOENT ? rc == 0 : error_set(e, rc, "%s", cause.message);
+}
+
 int delta_recover(struct store *store, const struct epoch_record *record, struct error *e)
 {
     int rc = FAILPOINT_RESULT(open_before_redo, e);
-    struct slice none = {"", 0};
-    if (record == NULL || record->redo_fragments == 0) {
+    int named = rc == 0 ? has_fragments(store, record, e) : rc;
+    if (named < 0) {
+        return named;
+    }
+    if (named == 0) {
         fragment_file_remove(store->fragments); /* first, since the disk may be full */
     }
-    rc = rc == 0 ? parts_forget(store, record == NULL ? 0 : record->number, e) : rc;
+    struct slice none = {"", 0};
+    rc = parts_forget(store, record == NULL ? 0 : record->number, e);
     int some = rc == 0 ? store_has_any(store, STORE_REDO, none, none, e) : rc;
-    if (some == 0) {
-        fragment_file_remove(store->fragments);
-    }
     if (some <= 0) {
         return some;
     }
-    /* Removal is one write, so the fragments of a commit are either all there or all gone. */
-    struct store_key first = store_key_redo(record == NULL ? 0 : record->number, 0);
-    OWNED_BUFFER bytes = {.max = FRAGMENT_BYTES_MAX};
-    bool named = record != NULL && record->redo_fragments > 0 &&
-                 store_get(store, STORE_REDO, store_key_slice(&first), &bytes, NULL) == 0;
-    if (named) {
+    if (named == 1) {
         rc = check_fragments(store, record, e);
         rc = rc == 0 ? apply_fragments(store, record, NULL, e) : rc;
     }

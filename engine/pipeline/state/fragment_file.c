@@ -1,11 +1,8 @@
 #include "pipeline/state/fragment_file.h"
 
-#include <errno.h>
 #include <stdatomic.h>
-#include <unistd.h>
 
 #include "base/disk.h"
-#include "base/file.h"
 #include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -128,10 +125,6 @@ int fragment_file_copy(const struct fragment_file *f, const char *folder, struct
         return rc;
     }
     OWNED char *to = text_path(folder, FRAGMENT_FILE_NAME);
-    rc = 0;
-    if (link(f->path, to) != 0 && errno != ENOENT) { /* it is removed after its references */
-        rc = file_has_no_links(errno) ? tree_copy(f->path, to, e)
-                                      : error_set_system(e, errno, "cannot link %s", to);
-    }
+    rc = tree_link_file(f->path, to, e); /* it may go meanwhile, after its references */
     return rc == 0 ? disk_sync_folder(&disk_real, folder, e) : rc;
 }

@@ -52,7 +52,8 @@
  *     expiring entries
  * 8   0.5.0. It adds a mark of large sums (data/msgpack.h), and of outputs that keep a history;
  *     blocks of held records that are partly released; values of running() beside their time;
- *     and the sessions and joined records of a busy key in many entries */
+ *     the sessions and joined records of a busy key in many entries; narrowed rows; the file of
+ *     fragments; and packed files of the change log */
 #define STORE_FORMAT_VERSION 8
 
 #define STATE_KEY_HEADER_BYTES 4

@@ -427,6 +427,29 @@ static void a_fragment_that_is_another_is_damage(void **state)
     state_is(x, nothing);
 }
 
+static const struct store_ops *sound_ops;
+
+static int get_without_redo(struct store *s, enum store_family f, struct slice key,
+                            struct buffer *value, struct error *e)
+{
+    return f == STORE_REDO ? error_set(e, MILL_EIO, "cannot read")
+                           : sound_ops->get(s, f, key, value, e);
+}
+
+static void fragments_that_cannot_be_read_stay(void **state)
+{
+    struct fixture *x = *state;
+    leave_fragments(x);
+    sound_ops = x->store->ops;
+    struct store_ops failing = *sound_ops;
+    failing.get = get_without_redo;
+    x->store->ops = &failing;
+    int rc = delta_recover(x->store, &x->record, NULL);
+    x->store->ops = sound_ops;
+    assert_int_equal(rc, MILL_EIO);
+    assert_int_not_equal(count(x, STORE_REDO), 0);
+}
+
 static void fragments_that_no_commit_names_are_removed(void **state)
 {
     struct fixture *x = *state;
@@ -461,6 +484,7 @@ TEST_SUITE()
         SMALL(parts_for_a_changelog_wait_for_the_commit),
         SMALL(a_fragment_that_is_missing_is_damage),
         SMALL(a_fragment_that_is_another_is_damage),
+        SMALL(fragments_that_cannot_be_read_stay),
         SMALL(fragments_that_no_commit_names_are_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
