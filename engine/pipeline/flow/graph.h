@@ -288,6 +288,7 @@ struct graph_output {
     uint32_t operator_id;     /**< 0: it is the engine's own (flow/reject_outputs.h) */
     uint16_t number;          /**< in the store; 0: the number is in the output's identity */
     bool is_keyed;            /**< rows are pairs */
+    bool has_current_rows;    /**< its target has the current ones of changing rows */
     bool any_order;           /**< outputs with the same target may change places */
     int64_t every_ms;         /**< as graph_stage.every_ms */
     struct settings settings; /**< options of this kind of output */

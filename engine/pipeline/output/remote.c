@@ -209,6 +209,12 @@ static void report_replacement(const struct remote *r, enum override_kind overri
         log_warn("%s: %s keeps the rows that it got before --fresh, or from a cluster", g->label,
                  g->target);
     }
+    if (override == OVERRIDE_PUBLISH_AGAIN && g->has_current_rows && r->mark.epoch > epoch) {
+        log_warn("%s: %s may stay wrong: the job does not know the rows that it wrote there after "
+                 "batch %" PRIu64 ", so it cannot withdraw or correct them. To get the right rows, "
+                 "give the output a new, empty target",
+                 g->label, g->target, epoch);
+    }
 }
 
 /* Returns the mark of a target that has all rows up to `epoch`. That epoch may have had no rows. */

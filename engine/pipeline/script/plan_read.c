@@ -504,6 +504,7 @@ static void read_output(lua_State *L, struct arena *arena, void *element)
     o->operator_id = get_u32(L, "operator");
     o->is_keyed = values_flag(L, -1, "keyed");
     o->any_order = values_flag(L, -1, "any_order");
+    o->has_current_rows = values_flag(L, -1, "has_current_rows");
     o->every_ms = (int64_t)get_number(L, "every");
     o->settings = plan_read_settings(L, arena);
 }

@@ -207,7 +207,7 @@ local function describe_outputs(plan)
          kind = node.runs_as or node.kind, label = graph.label(node), operator = node.id,
          format = node.format, target = node.target, detail = node.detail or node.format,
          keyed = node.input.keyed or false, any_order = node.any_order or false,
-         every = every_of(node),
+         every = every_of(node), has_current_rows = node.input.target_rows ~= nil,
          settings = node.settings,
       }
    end
