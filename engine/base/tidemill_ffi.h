@@ -470,7 +470,7 @@ int mill_shuffle_parsed(struct mill_shuffle *s, const struct buffer *key,
                         const struct mill_parsed *record, double time_ms, uint32_t origin);
 int mill_shuffle_timed(struct mill_shuffle *s, const struct buffer *key, const struct buffer *value,
                        double time_ms, uint32_t origin);
-/* Like mill_shuffle_packed, of `head` and then a record as msgpack. `head` is spoilt. */
+/* Like mill_shuffle_packed, of `head` and then a record as msgpack. It appends to `head`. */
 int mill_shuffle_wrapped(struct mill_shuffle *s, const struct buffer *key, struct buffer *head,
                          const struct mill_parsed *record, uint32_t origin);
 

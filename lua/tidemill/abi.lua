@@ -72,4 +72,7 @@ M.DECIMAL = 11
 --- The bits of enum mill_known which say that a NUMBER is a long integer or a decimal.
 M.IS_EXACT = 6
 
+M.STRING_KEY = 32 -- the first byte of a key that is a string
+M.PARSED_MAX = 16 -- MILL_PARSED_MAX
+
 return M

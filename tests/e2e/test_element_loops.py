@@ -55,7 +55,8 @@ def list_of(r):
 def run(place, *arguments):
     jobs.run_once(place, "job.lua", "--fresh", *arguments).exits(0)
     rows = [oracle.part_bytes(place / "out" / str(i)).splitlines() for i in range(6)]
-    return rows, sorted((letter["operator"], letter["reason"]) for letter in jobs.letters_of(place))
+    return rows, sorted((letter["operator"], letter["reason"], str(letter.get("traceback")))
+                        for letter in jobs.letters_of(place))
 
 
 @pytest.mark.parametrize("jit", ["on", "off"])

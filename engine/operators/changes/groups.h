@@ -71,8 +71,8 @@ struct group_row {
     uint32_t cell_count;
     uint32_t left;    /**< mill_group.left */
     bool is_again;    /**< it has not changed */
-    bool is_same;     /**< it has the value of its last version */
     bool is_restated; /**< ...but comes with other fields */
+    bool is_same;     /**< it has the value of its last version */
     bool is_first;    /**< its id had no row before this epoch */
     bool is_last;     /**< it is forgotten after this version */
     bool is_filled;

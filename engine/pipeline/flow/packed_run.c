@@ -49,7 +49,7 @@ static void add_untimed(struct buffer *into, const struct shuffle_entry *entry, 
     into->size = (size_t)(value + size - into->data);
 }
 
-/* The header has the value's size. So the value is written first, behind room for the rest. */
+/* The header needs the value's size, so the value is packed first, and then moved up to its key. */
 static void add_timed(struct buffer *into, const struct shuffle_entry *entry, unsigned extras)
 {
     size_t begin = into->size;

@@ -156,13 +156,14 @@ static bool is_generated_name(const char *name)
 }
 
 /* Append the user's own frames: chunks of files ("@path"), not the Lua half ("=tidemill.x") nor
- * C. */
+ * C, nor those that compile/element_loops.lua adds. */
 static void add_user_frames(lua_State *L, luaL_Buffer *b)
 {
     lua_Debug frame;
     for (int level = 1; lua_getstack(L, level, &frame) != 0 && level < 64; level++) {
         lua_getinfo(L, "Snl", &frame);
-        if (frame.source[0] != '@' || frame.currentline < 0) {
+        bool is_hidden = frame.name != NULL && strcmp(frame.name, "(hidden)") == 0;
+        if (frame.source[0] != '@' || frame.currentline < 0 || is_hidden) {
             continue;
         }
         char line[256];

@@ -20,7 +20,6 @@ local ffi, C = abi.ffi, abi.C
 local NUMBER, STRING, PACKED = abi.NUMBER, abi.STRING, abi.PACKED
 local band, IS_EXACT = bit.band, abi.IS_EXACT
 local KEY_MAX = 64 * 2 ^ 10 -- LIMIT_KEY_BYTES_MAX
-local FIELDS_MAX = 16 -- MILL_PARSED_MAX
 
 local M = {}
 
@@ -113,7 +112,7 @@ local function key_reading(w, node, is_own)
    local name, names = key_field(node), field_names.of(node.fn)
    if name and is_own then return ("%s(%s)"):format(key_reader(w, node, name), w.origin) end
    if name then return ("%s(%s)"):format(kept_key_reader(w, node, name), w.value) end
-   if #names == 0 or #names > FIELDS_MAX then return nil end
+   if #names == 0 or #names > abi.PARSED_MAX then return nil end
    return ("%s(%s)"):format(list_key_reader(w, node, names), is_own and new_view(w) or w.value)
 end
 

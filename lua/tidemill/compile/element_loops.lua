@@ -16,6 +16,7 @@ local rewriting = require "tidemill.compile.rewriting"
 local M = {}
 
 local COPIES_MAX = 32 -- of a function and the local functions that it calls
+local HIDDEN_NAME = "(hidden)" -- tracebacks leave such a call out (script/lua_state.c)
 
 ---@class tidemill.ElementLoop
 ---@field callee tidemill.Instruction loads `ipairs`
@@ -31,6 +32,13 @@ local function callee_of(list, call)
    return #writers == 1 and writers[1] or call
 end
 
+---@param ins tidemill.Instruction
+---@param register integer of a local
+---@return boolean
+local function may_touch(ins, register)
+   return ins.op == "FNEW" or rewriting.uses(ins, register) or bytecode.writes(ins, register)
+end
+
 --- The fields that the body of a loop reads of its element; nil if it does anything else with it.
 ---@param list tidemill.Instruction[]
 ---@param jump tidemill.Instruction over the body
@@ -43,9 +51,7 @@ local function fields_read(list, jump)
       local ins = list[at]
       if ins.op == "TGETS" and ins.b == element and ins.a ~= element then
          names[ins.constant] = true
-      elseif ins.op == "FNEW" or rewriting.uses(ins, element) or bytecode.writes(ins, element) then
-         return nil
-      elseif ins.op == "RET" and ins.a <= element then
+      elseif may_touch(ins, element) then
          return nil
       end
    end
@@ -73,7 +79,7 @@ local function loop_at(list, call)
       return nil
    end
    for at = callee.at + 1, call.at - 1 do
-      if list[at].op ~= "TGETS" then return nil end
+      if list[at].op ~= "TGETS" or list[at].line ~= call.line then return nil end
    end
    local names = fields_read(list, list[call.at + 1])
    return names and { callee = callee, read = list[call.at - 1], names = names }
@@ -94,7 +100,7 @@ local function make_original(f, list, read)
    end
    if not owner then return nil end
    local text = ("return function%s local a, b, c = ipairs(%s[%q]) return a, b, c end")
-      :format(head or "(" .. owner .. ")", owner, read.constant):gsub("\n", "n")
+      :format(head or ("(" .. owner .. ")"), owner, read.constant):gsub("\n", "n")
    return assert(load(("\n"):rep(read.line - 1) .. text, "@" .. read.path, "t", getfenv(f)))()
 end
 
@@ -125,7 +131,7 @@ local function replace_ipairs(f, list, call, changes)
    if not (loop and original) then return nil end
    local read = loop.read
    changes[read.at] = rewriting.encode("MOV", read.a, read.b)
-   return { ins = loop.callee, name = "ipairs",
+   return { ins = loop.callee, name = HIDDEN_NAME,
       value = elements.iterator(read.constant, loop.names, original) }
 end
 

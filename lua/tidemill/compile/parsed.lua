@@ -10,8 +10,6 @@ local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
-local FIELDS_MAX = 16 -- MILL_PARSED_MAX
-
 ---@class tidemill.ParsedFields the list has their names
 ---@field hash integer of the names
 
@@ -63,7 +61,7 @@ function M.fields_of(node, summary_of)
    end
    local list = { first }
    for _, name in ipairs(collections.sorted_keys(names)) do
-      if name ~= first and #list < FIELDS_MAX then list[#list + 1] = name end
+      if name ~= first and #list < abi.PARSED_MAX then list[#list + 1] = name end
    end
    local text = table.concat(list, "\0")
    list.hash = abi.C.mill_hash(text, #text) % 2 ^ 31

@@ -12,7 +12,7 @@ local type, pcall = type, pcall
 
 local M = {}
 
-local STRING_KEY = 32 -- the first byte of an encoded string
+local STRING_KEY = abi.STRING_KEY
 local BYTES_MAX = 64 * 2 ^ 20
 
 --- Whether the groups of a stage are keys of the script.

@@ -53,7 +53,7 @@ end
 function M.iterator(field, names, otherwise)
    assert(#names <= M.FIELDS_MAX)
    local fields = ffi.gc(C.mill_fields_create(), C.mill_fields_destroy)
-   local rows, places = rows_type(0, 1 + #names), {}
+   local rows, places = rows_type(0, 1 + #names) --[[@as table]], {}
    for place, name in ipairs(names) do
       C.mill_fields_want(fields, name, #name)
       places[name] = place

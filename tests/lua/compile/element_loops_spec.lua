@@ -31,6 +31,7 @@ it("only the library's ipairs of a field counts", function()
       assert.is_false(is_rewritten(loop:format(head)), head)
    end
    assert.is_false(is_rewritten(loop:format "ipairs(e.list)", "ipairs = pairs"))
+   assert.is_false(is_rewritten(loop:format "ipairs(\ne.list\n)"))
 end)
 
 it("a local function is followed, unless it is assigned", function()

@@ -37,7 +37,7 @@ enum row_difference {
     DIFFERS_NOT,
     DIFFERS_IN_FORM,  /**< it is the same version, though perhaps with other fields */
     DIFFERS_IN_VALUE, /**< it is another version */
-    DIFFERS_UNSEEN,   /**< so it is, but with the same bytes */
+    DIFFERS_UNSEEN,   /**< it is another version with the same bytes */
 };
 
 /** @param g  the producer's row. @param is_unchanged  whether that is as it was */

@@ -21,7 +21,7 @@ local CACHE_MAX, PANES_MAX = 65536, 64
 local UNCACHED = 4 * CACHE_MAX
 -- A string in a cache grows old, and slows the collector. Frequent keys are among the first ones.
 local STRINGS_MAX = 8192
-local STRING_KEY = 32 -- the first byte of an encoded string
+local STRING_KEY = abi.STRING_KEY
 
 --- Whether the results of running() have the time of their key's last record.
 ---@param node table

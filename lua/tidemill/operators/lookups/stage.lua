@@ -116,6 +116,12 @@ local function make_put(linker, node)
       return text
    end
 
+   local function shuffle(by, v, record, origin)
+      if record then return (C.mill_shuffle_wrapped(s, by, value, record, origin)) end
+      pack(value, v)
+      return (C.mill_shuffle_packed(s, by, value, origin))
+   end
+
    --- A withdrawal asks for nothing, but takes the way of its row.
    function made.put(wanted, k, v, first, last, origin, is_withdrawal)
       local record = views.is_view(v) and parsed_of(v)
@@ -135,10 +141,7 @@ local function make_put(linker, node)
       end
       C.mill_pack_number(value, first)
       C.mill_pack_number(value, last)
-      if not record then pack(value, v) end
-      local by = is_spread and has_key and key_buffer or one
-      local rc = record and C.mill_shuffle_wrapped(s, by, value, record, origin)
-         or C.mill_shuffle_packed(s, by, value, origin)
+      local rc = shuffle(is_spread and has_key and key_buffer or one, v, record, origin)
       if rc ~= 0 then error("the record is larger than 16 MiB", 0) end
    end
    return made

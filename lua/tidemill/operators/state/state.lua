@@ -21,8 +21,7 @@ local M = {}
 local TIMER, TIMEOUT = 1, 2 -- enum mill_call_kind
 M.MIGRATION = 3
 local LEFT_STATE, LEFT_NONE = 1, 2 -- enum mill_call_outcome
-local STRING_KEY = 32 -- the first byte of an encoded string
-M.STRING_KEY = STRING_KEY
+local STRING_KEY = abi.STRING_KEY
 
 local LARGE = 1024 -- bytes
 local KEPT_MAX = 8 * 2 ^ 20 -- written bytes of the tables that a worker keeps for an operator

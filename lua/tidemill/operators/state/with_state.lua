@@ -18,7 +18,7 @@ local unsaved = require "tidemill.operators.state.unsaved"
 local waiting = require "tidemill.operators.state.waiting"
 
 local C, str, type = abi.C, abi.ffi.string, type
-local NUMBER, STRING_KEY = abi.NUMBER, state.STRING_KEY
+local NUMBER, STRING_KEY = abi.NUMBER, abi.STRING_KEY
 
 local OPTIONS = rooms.options("Stream", "map_with_state")
 
