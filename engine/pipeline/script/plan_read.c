@@ -459,7 +459,8 @@ static void read_ledger(lua_State *L, struct arena *arena, void *element)
 {
     struct graph_ledger *l = element;
     l->need = get_slice(L, "need", arena);
-    l->fields = l->need.size == 0 ? 0 : hash_bytes(l->need.data, l->need.size) | 1;
+    l->fields =
+        l->need.data == NULL || l->need.size == 0 ? 0 : hash_bytes(l->need.data, l->need.size) | 1;
     l->makers = (uint64_t)get_number(L, "makers");
     l->producer = get_u32(L, "producer") - 1;
     l->reader = get_u32(L, "reader") - 1;
