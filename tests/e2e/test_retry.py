@@ -1,4 +1,5 @@
 """`tidemill retry`, and what `errors` shows of the letters that wait."""
+import csv
 import gzip
 import json
 
@@ -103,6 +104,41 @@ def test_a_fork_retries_what_it_has_rejected_itself(place):
     job.ask("reload", "--since", "batch:1", "--yes").exits(0)
     check_equal(sorted(rows(place, "out")), ["Ann", "Bob", "Bob"], "the rows")
     check_equal([x["record"] for x in waiting(place)], ['{"id": "c"}'], "what waits")
+
+
+INVALID = '{"k":"a","x":tru}\n{"k":"b","x":{"y":tru}}\n'
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("step", ("", ":map(function(e) return {k = e.k, whole = e} end)"))
+def test_a_letter_is_json_although_an_unread_field_is_not(place, step):
+    body = ('job:file_stream("in", {format = "json"})' + step + ':key_by("k")'
+            ':map_with_state(function(k) assert(not BUG) return k end):to_files("out")')
+    place.write("in/1.json", INVALID + '{"k":"deep","x":%s}\n' % ("[" * 62 + "]" * 62))
+    jobs.script(place, "local BUG = true\n" + body, LAX)
+    once(place)
+    check_equal(outcome(retry(place), "fed", "failed"), (3, 3), "a retry without a fix")
+    check_equal(sorted(x["key"] for x in waiting(place)), ["a", "b", "deep"], "the letters")
+    jobs.script(place, "local BUG = false\n" + body, LAX)
+    check_equal(outcome(retry(place), "fed", "failed"), (3, 0), "the retry")
+    check_equal(sorted(rows(place, "out")), ["a", "b", "deep"], "the rows")
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("step", ("", ':key_by("k")'))
+def test_a_row_that_is_not_json_waits_until_it_is_corrected(place, step):
+    place.write("in/1.json", INVALID)
+    jobs.script(place, 'job:file_stream("in", {format = "json"})%s:to_files("out", {format = "csv"})' % step,
+                LAX)
+    once(place)
+    check_equal(outcome(retry(place, program=DEBUG), "fed", "failed"), (2, 2), "a retry without a fix")
+    check_equal([x["operator"] for x in waiting(place)], ["to_files at job.lua:4"] * 2, "the letters")
+    for path in (jobs.data_of(place) / "dead_letters").glob("part-*"):
+        path.write_text(path.read_text().replace(":tru}", ":true}"))
+    check_equal(outcome(retry(place), "fed", "failed"), (2, 0), "the retry")
+    (part,) = (place / "out").glob("part-*")
+    check_equal(sorted((x["k"], x["x"]) for x in csv.DictReader(part.read_text().splitlines())),
+                [("a", "true"), ("b", '{"y":true}')], "the rows")
 
 
 BAD = 'function(x) if BUG and tostring(FIELD):find("b") then error("a bug") end return FIELD end'

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/script/giving.h"
 #include "pipeline/script/host_lua.h"
@@ -91,6 +92,21 @@ static void add_message(struct buffer *b, const char *message)
     json_add_text(b, "]");
 }
 
+/* A field that nobody has read may be invalid, as `tru` is. Such a value becomes a string, so that
+ * the letter is JSON. A retry takes the values from the member "retry". */
+static void add_shown(struct buffer *b, const struct mill_cell *value)
+{
+    size_t start = b->size;
+    cell_add_json(value, b);
+    struct slice json = {b->data + start, b->size - start};
+    if (json_is_valid_within(json, 2)) { /* the letter, and its list of values */
+        return;
+    }
+    OWNED char *copy = memory_copy(json.data, json.size);
+    b->size = start;
+    mill_json_string(b, copy, json.size);
+}
+
 static void add_group(struct buffer *b, const struct host *h, uint32_t index)
 {
     const struct mill_group *g = &h->chunk.groups[index];
@@ -100,7 +116,7 @@ static void add_group(struct buffer *b, const struct host *h, uint32_t index)
     uint32_t count = 0;
     for (; count < g->count && b->size < VALUES_BYTES_MAX; count++) {
         json_add_text(b, count > 0 ? "," : "");
-        cell_add_json(&h->chunk.cells[g->first + count], b);
+        add_shown(b, &h->chunk.cells[g->first + count]);
     }
     json_add_text(b, "]");
     if (count < g->count) {
@@ -108,7 +124,7 @@ static void add_group(struct buffer *b, const struct host *h, uint32_t index)
     }
     if (is_migrating(h) && g->state.kind != MILL_EMPTY) {
         json_add_name(b, "state");
-        cell_add_json(&g->state, b);
+        add_shown(b, &g->state);
     }
 }
 

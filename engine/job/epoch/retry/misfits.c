@@ -3,12 +3,25 @@
 #include <inttypes.h>
 
 #include "pipeline/data/json/json.h"
+#include "pipeline/data/json/json_check.h"
 #include "pipeline/output/forms/spool.h"
 
 static void add_text(struct buffer *b, const char *name, const char *text)
 {
     (void)!buffer_printf(b, ",\"%s\":", name);
     mill_json_string(b, text, strlen(text));
+}
+
+/* A field that nobody has read may be invalid, as `tru` is. The letter must be JSON even so. */
+static void add_row(struct buffer *b, const char *name, struct slice row)
+{
+    if (!json_is_valid_within(row, 1)) {
+        (void)!buffer_printf(b, ",\"%s_text\":", name);
+        mill_json_string(b, row.data, row.size);
+        return;
+    }
+    json_add_name(b, name);
+    mill_json_raw(b, row.data, row.size);
 }
 
 static int write_letter(struct misfits *m, const struct graph_output *output, struct slice row,
@@ -27,8 +40,7 @@ static int write_letter(struct misfits *m, const struct graph_output *output, st
         json_add_text(b, ",\"folder\":");
         mill_json_string(b, folder.data, folder.size);
     }
-    json_add_text(b, output->is_keyed ? ",\"pair\":" : ",\"row\":");
-    mill_json_raw(b, row.data, row.size);
+    add_row(b, output->is_keyed ? "pair" : "row", row);
     json_add_text(b, "}");
     if (m->letters.written + b->size > m->room) {
         return error_set(e, MILL_EFAILED,

@@ -184,19 +184,30 @@ static bool take_value(struct check_walk *w, int depth)
     }
 }
 
-const char *json_check_syntax(struct slice text, size_t *at)
+static const char *check_at_depth(struct slice text, int depth, size_t *at)
 {
     *at = 0;
     if (text.size == 0) {
         return "it is empty";
     }
     struct check_walk w = {.at = text.data, .end = text.data + text.size};
-    if (take_value(&w, 0)) {
+    if (take_value(&w, depth)) {
         skip_blanks(&w);
         w.wrong = w.at < w.end ? "extra text after the value" : NULL;
     }
     *at = w.wrong == NULL ? 0 : (size_t)(w.at - text.data);
     return w.wrong;
+}
+
+const char *json_check_syntax(struct slice text, size_t *at)
+{
+    return check_at_depth(text, 0, at);
+}
+
+bool json_is_valid_within(struct slice text, int containers)
+{
+    size_t at = 0;
+    return check_at_depth(text, containers, &at) == NULL;
 }
 
 const char *json_check(struct slice text, size_t *at)

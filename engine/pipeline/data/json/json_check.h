@@ -18,3 +18,6 @@ const char *json_check(struct slice text, size_t *at);
 
 /** Like json_check, for a text that is made UTF-8 later, or is known to be UTF-8. */
 const char *json_check_syntax(struct slice text, size_t *at);
+
+/** Whether json_check_syntax accepts a value inside a few objects or arrays. */
+bool json_is_valid_within(struct slice text, int containers);

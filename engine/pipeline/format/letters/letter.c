@@ -106,6 +106,9 @@ static void read_member(const struct json_item *m, struct arena *arena, struct l
     } else if (slice_is(name, "row") || slice_is(name, "pair")) {
         l->row = m->value;
         l->is_pair = slice_is(name, "pair");
+    } else if (slice_is(name, "row_text") || slice_is(name, "pair_text")) {
+        l->row = bytes_of(m->value, arena);
+        l->is_pair = slice_is(name, "pair_text");
     } else if (slice_is(name, "output")) {
         l->output = text_of(m->value, arena);
     } else if (slice_is(name, "partition_by")) {

@@ -6,6 +6,7 @@
 
 #include "base/disk.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/json/json_check.h"
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
@@ -310,6 +311,15 @@ static int feed_group(struct feeder *f, struct error *e)
 static int feed_row(struct feeder *f, struct error *e)
 {
     const struct letter *l = &f->letter;
+    size_t at = 0;
+    const char *wrong = memchr(l->row.data, '\n', l->row.size) != NULL ? "it has several lines"
+                                                                       : json_check(l->row, &at);
+    if (wrong != NULL) {
+        f->h->counts.records++;
+        error_set(&f->h->feeding.failure, MILL_EFAILED,
+                  "the row is not valid JSON: %s. Correct it in the dead letter", wrong);
+        return 0;
+    }
     (void)!buffer_append(&f->text, l->folder.data, l->folder.size);
     (void)!buffer_append(&f->text, "\t", l->folder.size > 0);
     (void)!buffer_append(&f->text, l->row.data, l->row.size);

@@ -530,6 +530,7 @@ static enum letter_verdict into_output(const struct graph *g, const struct lette
         return count == 0 ? LETTER_GONE : LETTER_AMBIGUOUS;
     }
     const struct graph_output *o = &g->outputs[route->root];
+    route->operator_id = o->operator_id;
     const char *partitions = settings_text(&o->settings, "partitions");
     bool has_its_folder = partitions == NULL
                               ? l->folder.size == 0
