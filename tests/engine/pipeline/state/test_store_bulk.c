@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "pipeline/state/sorted_changes.h"
 #include "pipeline/state/store_database.h"
 #include "testing.h"
 
@@ -120,6 +121,23 @@ static void large_and_small_batches_replace_each_other(void **state)
         assert_int_equal(open_again(x), 0);
         assert_number(x->store, number);
     }
+}
+
+/* @param context  a key of one byte, which counts the changes, and then their value */
+static bool next_large(void *context, struct sorted_change *next)
+{
+    char *key = context;
+    *next = (struct sorted_change){.key = key, .key_size = 1, .value_size = LARGE_BYTES};
+    return ++key[0] <= KEY_COUNT;
+}
+
+static void a_file_that_is_most_of_the_state_is_compressed(void **state)
+{
+    struct fixture *x = *state;
+    OWNED char *change = memory_zero(1, 1 + LARGE_BYTES);
+    struct store_sorted changes = {next_large, change, KEY_COUNT * LARGE_BYTES};
+    assert_int_equal(sorted_changes_write(x->store, &changes, &x->error), 0);
+    assert_in_range(bytes_of(x, ".sst"), changes.bytes / 1000, changes.bytes / 10);
 }
 
 static void a_copy_has_what_came_as_files(void **state)
@@ -332,6 +350,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(large_and_small_batches_replace_each_other),
+        TEST(a_file_that_is_most_of_the_state_is_compressed),
         TEST(a_copy_has_what_came_as_files),
 #ifdef TIDEMILL_FAILPOINTS
         TEST(a_store_whose_levels_fill_from_the_top_gets_no_files),
