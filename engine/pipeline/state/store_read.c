@@ -49,59 +49,70 @@ static int get_from_tables(struct rocksdb_store *s, enum store_family f, struct 
     return rc;
 }
 
+static int get_state(struct rocksdb_store *s, struct slice key, struct buffer *value,
+                     struct error *e)
+{
+    struct recent *r = s->recent;
+    uint64_t write_count = 0;
+    {
+        LOCKED(&r->lock);
+        struct recent_view view;
+        recent_view_init(&view, r->pages, r->older);
+        struct sorted_change c;
+        if (recent_view_find(&view, key, &c) ||
+            pages_find(&(struct pages_cursor){.pages = r->notes}, key, &c)) {
+            return c.is_removal ? report_no_key(e)
+                                : append_value(s, value, sorted_change_value(&c), e);
+        }
+        write_count = r->write_count;
+    }
+    size_t before = value->size;
+    int rc = get_from_tables(s, STORE_STATE, key, value, e);
+    if (rc == MILL_ENOENT) {
+        recent_keep_note(r, key, (struct slice){NULL, 0}, write_count);
+    } else if (rc == 0 && value->size > before) {
+        recent_keep_note(r, key, slice_after(buffer_slice(value), before), write_count);
+    }
+    return rc;
+}
+
 int store_read_get(struct store *base, enum store_family f, struct slice key, struct buffer *value,
                    struct error *e)
 {
     struct rocksdb_store *s = store_when_whole(base);
-    if (f == STORE_STATE) {
-        LOCKED(&s->recent->lock);
-        struct recent_view view;
-        recent_view_init(&view, s->recent->pages, s->recent->older);
-        struct sorted_change c;
-        if (recent_view_find(&view, key, &c)) {
-            return c.is_removal ? report_no_key(e)
-                                : append_value(s, value, sorted_change_value(&c), e);
-        }
-    }
-    return get_from_tables(s, f, key, value, e);
+    return f == STORE_STATE ? get_state(s, key, value, e) : get_from_tables(s, f, key, value, e);
 }
 
-static void ask_for(struct store_asked *a, const struct store_lookup *l, uint32_t place)
+/* Set the keys of the places. */
+static void ask_for(struct store_asked *a, const struct store_lookup *l)
 {
-    a->places[a->count] = place;
-    a->keys[a->count] = l->keys[place].data;
-    a->sizes[a->count++] = l->keys[place].size;
+    for (uint32_t i = 0; i < a->count; i++) {
+        a->keys[i] = l->keys[a->places[i]].data;
+        a->sizes[i] = l->keys[a->places[i]].size;
+    }
 }
 
-/* @param may_have  out, for each key: whether the tables under the view may have it */
-static void take_view(struct rocksdb_store *s, const struct store_lookup *l,
-                      struct recent_view *view, bool *may_have)
+static void take_view(struct rocksdb_store *s, struct recent_view *view)
 {
     LOCKED(&s->recent->lock);
     recent_share(s->recent, view);
-    for (uint32_t i = 0; i < l->count; i++) {
-        may_have[i] = recent_tables_may_have(s, l->keys[i]);
-    }
 }
 
-/* @param view  out: the values in l->found are borrowed from the view */
+/* Leave the places of the keys that the tables must be asked for.
+ * @param view  out: the values in l->found are borrowed from the view */
 static void find_recent(struct rocksdb_store *s, struct store_lookup *l, struct recent_view *view,
                         struct store_asked *rest)
 {
-    OWNED bool *may_have = memory_alloc(l->count * sizeof *may_have);
-    take_view(s, l, view, may_have);
-    struct recent_view ahead = *view;
-    for (uint32_t i = 0; i < l->count; i++) {
-        for (int layer = 0; layer < VIEW_LAYERS && i + PAGES_AHEAD < l->count; layer++) {
-            pages_expect(&ahead.cursors[layer], l->keys[i + PAGES_AHEAD]);
-        }
-        struct sorted_change c;
-        bool is_recent = recent_view_find(view, l->keys[i], &c);
-        if (is_recent && !c.is_removal) {
-            l->found[i] = sorted_change_value(&c);
-        } else if (!is_recent && may_have[i]) {
-            ask_for(rest, l, i);
-        }
+    take_view(s, view);
+    struct pages_lookup lacking = {l->keys, l->found, rest->places, rest->count};
+    for (int layer = 0; layer < VIEW_LAYERS; layer++) {
+        pages_find_many(view->pages[layer], &lacking);
+    }
+    LOCKED(&s->recent->lock);
+    rest->count = 0;
+    for (uint32_t i = 0; i < lacking.count; i++) {
+        uint32_t place = rest->places[rest->count] = lacking.places[i];
+        rest->count += recent_tables_may_have(s, l->keys[place]);
     }
 }
 
@@ -168,16 +179,17 @@ int store_read_get_many(struct store *base, struct store_lookup *l, struct error
     OWNED const char **keys = memory_alloc(l->count * sizeof *keys);
     OWNED size_t *sizes = memory_alloc(l->count * sizeof *sizes);
     OWNED rocksdb_pinnableslice_t **values = memory_zero(l->count, sizeof(void *));
-    struct store_asked asked = {0, places, keys, sizes};
+    struct store_asked asked = {l->count, places, keys, sizes};
     struct recent_view view;
     bool has_recent = l->family == STORE_STATE;
     memset(l->found, 0, l->count * sizeof *l->found);
+    for (uint32_t i = 0; i < l->count; i++) {
+        places[i] = i;
+    }
     if (has_recent) {
         find_recent(s, l, &view, &asked);
     }
-    for (uint32_t i = 0; i < l->count && !has_recent; i++) {
-        ask_for(&asked, l, i);
-    }
+    ask_for(&asked, l);
     OWNED_ARENA copies = {0};
     uint32_t done = store_neighbors_find(s, l, &asked, &copies);
     struct store_asked rest = {asked.count - done, places + done, keys + done, sizes + done};

@@ -8,11 +8,11 @@
 #include "pipeline/state/keys.h"
 
 #define OPERATORS_MAX 32
-#define HEAD_BYTES    24
+#define HEAD_WORDS    3
 
 /* The bytes after the key group, padded with zeros: a larger head belongs to a larger key. */
 struct head {
-    char bytes[HEAD_BYTES];
+    uint64_t words[HEAD_WORDS];
 };
 
 struct group {
@@ -43,7 +43,7 @@ void group_ends_destroy(struct group_ends *g)
 /* Returns where the key group ends in a plain key, or in a key of running(). running() keeps its
  * values in one pane, of the time 0.
  * @return 0 if the key is of neither kind */
-static size_t header_bytes(struct slice key)
+static inline size_t header_bytes(struct slice key)
 {
     if (key.size < STATE_KEY_HEADER_BYTES) {
         return 0;
@@ -84,32 +84,24 @@ static struct group *group_of(struct group_ends *g, struct slice key)
     return &g->groups[i][group];
 }
 
-static struct head head_of(struct slice key)
+static inline struct head head_of(struct slice key)
 {
-    struct head h = {{0}};
-    size_t header = header_bytes(key);
-    if (key.size > header) {
-        size_t size = key.size - header;
-        memcpy(h.bytes, key.data + header, size < HEAD_BYTES ? size : HEAD_BYTES);
-    }
-    return h;
+    size_t at = header_bytes(key);
+    return (struct head){{slice_word_at(key, at), slice_word_at(key, at + sizeof(uint64_t)),
+                          slice_word_at(key, at + 2 * sizeof(uint64_t))}};
 }
 
-static bool is_larger(const struct head *a, const struct head *b)
+static inline bool is_larger(struct head a, const struct head *b)
 {
-    for (size_t at = 0; at < HEAD_BYTES; at += sizeof(uint64_t)) {
-        uint64_t first = bytes_get_u64(a->bytes + at);
-        uint64_t second = bytes_get_u64(b->bytes + at);
-        if (first != second) {
-            return first > second;
-        }
+    if (a.words[0] != b->words[0]) {
+        return a.words[0] > b->words[0];
     }
-    return false;
+    return a.words[1] != b->words[1] ? a.words[1] > b->words[1] : a.words[2] > b->words[2];
 }
 
-static void raise_to(struct head *bound, struct head h)
+static inline void raise_to(struct head *bound, struct head h)
 {
-    if (is_larger(&h, bound)) {
+    if (is_larger(h, bound)) {
         *bound = h;
     }
 }
@@ -151,9 +143,5 @@ void group_ends_note_last(struct group_ends *g, struct slice key, const struct s
 bool group_ends_is_beyond(struct group_ends *g, struct slice key)
 {
     const struct group *group = group_of(g, key);
-    if (group == NULL || !group->has_last) {
-        return false;
-    }
-    struct head h = head_of(key);
-    return is_larger(&h, &group->bound);
+    return group != NULL && group->has_last && is_larger(head_of(key), &group->bound);
 }

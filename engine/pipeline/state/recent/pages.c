@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/memory.h"
 #include "base/profile/activity.h"
 #include "base/search.h"
@@ -15,7 +16,7 @@
 /* Up to MOVES_MAX changes may move a page's entries in place; with more, the page is rebuilt. A
  * page that is rebuilt for fewer changes gets 1 / SPARE_DIVISOR more room. */
 #define MOVES_MAX     4
-#define SPARE_DIVISOR 4
+#define SPARE_DIVISOR 8
 
 /* Pages are allocated in steps of this size. So a merge can reuse those that it has just replaced,
  * which are still in the processor's cache. */
@@ -25,13 +26,18 @@
 
 #define IS_REMOVAL 0x80000000u
 
-/* An entry is a u32, the size of its key and perhaps IS_REMOVAL; the key; the value. */
+#define LINE_BYTES  64
+#define PAGES_AHEAD 3  /* a merge prefetches the pages of so many changes */
+#define KEYS_AHEAD  16 /* a lookup takes each step for so many keys, whose waits then overlap */
+
+/* After the starts come a tag for each entry, and the entries. A *tag* is a byte of the key's hash.
+ * An entry is a u32, the size of its key and perhaps IS_REMOVAL; the key; the value. */
 struct page {
     uint32_t users; /* how many struct pages have it */
     uint32_t count; /* never 0 */
     uint32_t count_max;
     uint32_t size_max; /* of its entries */
-    uint32_t starts[]; /* of each entry, and the end of the last one. The entries follow */
+    uint32_t starts[]; /* of each entry, and the end of the last one */
 };
 
 /* The first 24 bytes of a key, with zeros after its end. Up to 15 of them are its header. */
@@ -48,14 +54,24 @@ struct listed_page {
     struct page *page;
 };
 
+static const uint8_t *tags_of(const struct page *p)
+{
+    return (const uint8_t *)(p->starts + p->count_max + 1);
+}
+
 static const char *entries_of(const struct page *p)
 {
-    return (const char *)(p->starts + p->count_max + 1);
+    return (const char *)tags_of(p) + p->count_max;
+}
+
+static inline uint8_t tag_of(struct slice key)
+{
+    return (uint8_t)hash_bytes(key.data, key.size);
 }
 
 static size_t page_bytes(uint32_t count, size_t entry_bytes)
 {
-    size_t bytes = sizeof(struct page) + (count + 1) * sizeof(uint32_t) + entry_bytes;
+    size_t bytes = sizeof(struct page) + (count + 1) * sizeof(uint32_t) + count + entry_bytes;
     return (bytes + STEP_BYTES - 1) / STEP_BYTES * STEP_BYTES;
 }
 
@@ -81,6 +97,22 @@ static inline int compare_entry(const struct page *p, uint32_t index, struct sli
 static uint32_t entry_of_key(const struct page *p, uint32_t low, struct slice key)
 {
     return low + SEARCH_COUNT(i, p->count - low, compare_entry(p, low + i, key) < 0);
+}
+
+/* Returns the first entry with a tag, from `low` on; else the page's count. */
+static inline uint32_t entry_of_tag(const struct page *p, uint32_t low, uint8_t tag)
+{
+    const uint8_t *found = memchr(tags_of(p) + low, tag, p->count - low);
+    return found != NULL ? (uint32_t)(found - tags_of(p)) : p->count;
+}
+
+/* Returns the entry of a key; else the page's count. @param at  from entry_of_tag */
+static inline uint32_t match_entry(const struct page *p, uint32_t at, struct slice key)
+{
+    while (at < p->count && compare_entry(p, at, key) != 0) {
+        at = entry_of_tag(p, at + 1, tags_of(p)[at]);
+    }
+    return at;
 }
 
 static inline struct prefix prefix_of(struct slice key)
@@ -142,25 +174,12 @@ static uint32_t page_near(const struct pages *p, uint32_t page, struct slice key
     return page_of_prefix(p, page > 0 && has_begun(p, page, key, prefix) ? page : 0, key, prefix);
 }
 
-/* Prefetch a page, or each step of a search in it would wait for memory. Always inlined, because
- * GCC drops a call that only prefetches. */
-static inline __attribute__((always_inline)) void prefetch_if(bool is_new, const struct pages *p,
-                                                              uint32_t page)
+/* Always inlined, because GCC drops a call that only prefetches. */
+static inline __attribute__((always_inline)) void prefetch(const void *from, size_t bytes)
 {
-    enum { LINE = 64, USUAL_BYTES = 2 * PAGE_BYTES };
-    for (uint32_t at = 0; at < USUAL_BYTES && is_new; at += LINE) {
-        __builtin_prefetch((const char *)p->items[page].page + at);
+    for (size_t at = 0; at < bytes; at += LINE_BYTES) {
+        __builtin_prefetch((const char *)from + at);
     }
-}
-
-void pages_expect(struct pages_cursor *c, struct slice key)
-{
-    if (c->pages->count == 0) {
-        return;
-    }
-    uint32_t before = c->page;
-    c->page = page_near(c->pages, before, key);
-    prefetch_if(c->page != before, c->pages, c->page);
 }
 
 /* --- sharing --- */
@@ -233,6 +252,7 @@ struct merging {
     bool leaves_room; /* in the next pages */
     uint32_t count;   /* of the entries that wait for their page */
     uint32_t starts[WAITING_MAX + 1];
+    uint8_t tags[WAITING_MAX];
     char entries[4 * PAGE_BYTES];
     struct page *unused[STEP_COUNT][REUSED_MAX]; /* by their size */
     uint8_t unused_counts[STEP_COUNT];
@@ -277,12 +297,17 @@ static void list_pages(struct merging *m, const struct listed_page *pages, uint3
     m->result.count += count;
 }
 
-static char *entries_to_write(struct page *p)
+static uint8_t *tags_to_write(struct page *p)
 {
-    return (char *)(p->starts + p->count_max + 1);
+    return (uint8_t *)(p->starts + p->count_max + 1);
 }
 
-/* Allocate a page. The caller writes its entries. */
+static char *entries_to_write(struct page *p)
+{
+    return (char *)tags_to_write(p) + p->count_max;
+}
+
+/* Allocate a page. The caller writes its tags and entries. */
 static struct page *make_page(struct merging *m, const uint32_t *starts, uint32_t count)
 {
     uint32_t size = starts[count];
@@ -314,10 +339,12 @@ static void cut(struct merging *m, uint32_t count)
     }
     uint32_t size = m->starts[count];
     struct page *p = make_page(m, m->starts, count);
+    memcpy(tags_to_write(p), m->tags, count);
     memcpy(entries_to_write(p), m->entries, size);
     list_page(m, p);
     memmove(m->entries, m->entries + size, m->starts[m->count] - size);
     m->count -= count;
+    memmove(m->tags, m->tags + count, m->count);
     for (uint32_t i = 0; i <= m->count; i++) {
         m->starts[i] = m->starts[i + count] - size;
     }
@@ -346,10 +373,9 @@ static void write_entry(char *at, const struct sorted_change *c)
 static inline __attribute__((always_inline)) void expect_change(const struct merging *m,
                                                                 const struct sorted_change *c)
 {
-    enum { AHEAD = 12, LINE = 64 };
+    enum { AHEAD = 12 };
     if (m->end - c > AHEAD) {
-        __builtin_prefetch(c[AHEAD].key);
-        __builtin_prefetch(c[AHEAD].key + LINE);
+        prefetch(c[AHEAD].key, 2 * LINE_BYTES);
     }
 }
 
@@ -363,11 +389,13 @@ static void add_change(struct merging *m, const struct sorted_change *c)
     if (size >= 2 * PAGE_BYTES) {
         cut(m, m->count);
         struct page *p = make_page(m, (uint32_t[]){0, size}, 1);
+        *tags_to_write(p) = tag_of(sorted_change_key(c));
         write_entry(entries_to_write(p), c);
         list_page(m, p);
         return;
     }
     write_entry(m->entries + m->starts[m->count], c);
+    m->tags[m->count] = tag_of(sorted_change_key(c));
     m->starts[m->count + 1] = m->starts[m->count] + size;
     m->count++;
     cut_when_full(m);
@@ -385,6 +413,7 @@ static void add_entries(struct merging *m, struct page *p, uint32_t from, uint32
         return;
     }
     uint32_t end = m->starts[m->count];
+    memcpy(m->tags + m->count, tags_of(p) + from, to - from);
     memcpy(m->entries + end, entries_of(p) + p->starts[from], size);
     for (uint32_t i = from + 1; i <= to; i++) {
         m->starts[++m->count] = end + (p->starts[i] - p->starts[from]);
@@ -430,8 +459,10 @@ static bool change_in_place(struct merging *m, struct listed_page *l, const stru
     struct page *p = l->page;
     expect_change(m, c);
     struct slice key = sorted_change_key(c);
-    uint32_t at = entry_of_key(p, 0, key);
-    uint32_t gone = at < p->count && compare_entry(p, at, key) == 0;
+    uint8_t tag = tag_of(key);
+    uint32_t at = match_entry(p, entry_of_tag(p, 0, tag), key);
+    uint32_t gone = at < p->count;
+    at = gone ? at : entry_of_key(p, 0, key);
     uint32_t added = m->is_kept[c - m->first];
     size_t size = added * (sizeof(uint32_t) + c->key_size + c->value_size);
     uint32_t from = p->starts[at];
@@ -446,6 +477,7 @@ static bool change_in_place(struct merging *m, struct listed_page *l, const stru
         memmove(entries_to_write(p) + from + size, entries_of(p) + p->starts[at + gone], rest);
         memmove(&p->starts[at + added], &p->starts[at + gone],
                 (p->count + 1 - at - gone) * sizeof *p->starts);
+        memmove(tags_to_write(p) + at + added, tags_of(p) + at + gone, p->count - at - gone);
         p->count += added - gone;
         for (uint32_t i = at + added; i <= p->count; i++) {
             p->starts[i] += shift;
@@ -453,6 +485,7 @@ static bool change_in_place(struct merging *m, struct listed_page *l, const stru
         m->made_bytes += rest;
     }
     if (added > 0) {
+        tags_to_write(p)[at] = tag;
         write_entry(entries_to_write(p) + from, c);
     }
     if (at == 0) {
@@ -490,13 +523,14 @@ static void merge_range(struct merging *m)
     uint32_t done = 0;
     for (uint32_t page = 0, ahead = 0, moves = 0; c < end && done < old->count;) {
         if (is_dense) {
-            for (ahead = ahead > page ? ahead : page; ahead < page + PAGES_AHEAD; ahead++) {
-                prefetch_if(ahead + 1 < old->count, old, ahead + 1);
+            ahead = ahead > page ? ahead : page;
+            while (ahead < page + PAGES_AHEAD && ahead + 1 < old->count) {
+                prefetch(old->items[++ahead].page, 2 * PAGE_BYTES);
             }
         } else if (end - c > PAGES_AHEAD) { /* pages before `done` may be freed, and are not read */
             uint32_t before = ahead > page ? ahead : page;
             ahead = page_of_key(old, before, sorted_change_key(c + PAGES_AHEAD));
-            prefetch_if(ahead != before, old, ahead);
+            prefetch(old->items[ahead].page, ahead != before ? 2 * PAGE_BYTES : 0);
         }
         uint32_t found = page_of_key(old, page, sorted_change_key(c));
         moves = found == page ? moves : 0;
@@ -622,11 +656,62 @@ bool pages_next(void *cursor, struct sorted_change *change)
 
 bool pages_find(struct pages_cursor *c, struct slice key, struct sorted_change *change)
 {
-    pages_seek(c, key);
-    const struct page *page = c->pages->count == 0 ? NULL : c->pages->items[c->page].page;
-    if (page == NULL || c->entry == page->count) {
+    if (c->pages->count == 0) {
+        return false;
+    }
+    c->page = page_near(c->pages, c->page, key);
+    const struct page *page = c->pages->items[c->page].page;
+    c->entry = match_entry(page, entry_of_tag(page, 0, tag_of(key)), key);
+    if (c->entry == page->count) {
         return false;
     }
     *change = entry_at(page, c->entry);
-    return slice_equal(sorted_change_key(change), key);
+    return true;
+}
+
+/* @param wanted  at most KEYS_AHEAD places in the lookup */
+static void find_some(const struct pages *p, uint32_t *page, struct pages_lookup *l,
+                      const uint32_t *wanted, uint32_t count)
+{
+    const struct page *pages[KEYS_AHEAD];
+    uint32_t entries[KEYS_AHEAD];
+    for (uint32_t i = 0; i < count; i++) {
+        *page = page_of_key(p, *page, l->keys[wanted[i]]);
+        pages[i] = p->items[*page].page;
+        prefetch(pages[i], 4 * LINE_BYTES);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        entries[i] = entry_of_tag(pages[i], 0, tag_of(l->keys[wanted[i]]));
+        prefetch(entries_of(pages[i]) + pages[i]->starts[entries[i]], 2 * LINE_BYTES);
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t place = wanted[i];
+        uint32_t at = match_entry(pages[i], entries[i], l->keys[place]);
+        if (at == pages[i]->count) {
+            l->places[l->count++] = place;
+            continue;
+        }
+        struct sorted_change c = entry_at(pages[i], at);
+        l->found[place] = c.is_removal ? (struct slice){NULL, 0} : sorted_change_value(&c);
+    }
+}
+
+void pages_find_many(const struct pages *p, struct pages_lookup *l)
+{
+    if (p->count == 0 || l->count == 0) {
+        return;
+    }
+    uint32_t count = l->count;
+    struct pages_cursor first = {.pages = p};
+    struct sorted_change next;
+    pages_seek(&first, l->keys[l->places[0]]);
+    uint32_t page = first.page;
+    if (!pages_next(&first, &next) ||
+        slice_compare(sorted_change_key(&next), l->keys[l->places[count - 1]]) > 0) {
+        return;
+    }
+    l->count = 0;
+    for (uint32_t at = 0; at < count; at += KEYS_AHEAD) {
+        find_some(p, &page, l, l->places + at, count - at < KEYS_AHEAD ? count - at : KEYS_AHEAD);
+    }
 }

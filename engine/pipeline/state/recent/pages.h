@@ -7,7 +7,7 @@
  * A sorted batch is merged in one pass, and a walk needs no sorting. With a sorted run for each
  * batch instead, a reader would ask all runs, and old values would hold memory. With many keys each
  * change hits a different page, so pages have spare room, and the pages of the next keys are
- * prefetched.
+ * prefetched. Each page has a small hash index, so finding a key seldom reads another entry.
  *
  * @thread cursors: any; the rest: under one lock for all lists that share pages
  */
@@ -61,9 +61,15 @@ struct pages_cursor {
 void pages_seek(struct pages_cursor *c, struct slice key);
 /** Return the change at the cursor, and advance: a sorted_change_fn. */
 bool pages_next(void *cursor, struct sorted_change *change);
-/** Have the processor load the page of a key that is looked for PAGES_AHEAD keys later. Use the
- * cursor for nothing else. */
-void pages_expect(struct pages_cursor *c, struct slice key);
-#define PAGES_AHEAD 3
 /** Look for the change of a key; this moves the cursor. */
 bool pages_find(struct pages_cursor *c, struct slice key, struct sorted_change *change);
+
+struct pages_lookup {
+    const struct slice *keys; /**< ascending */
+    struct slice *found;      /**< out, by key: the value of its change; data NULL for a removal */
+    uint32_t *places; /**< in: ascending, of the wanted keys; out: of those without a change */
+    uint32_t count;   /**< of `places` */
+};
+
+/** Look for the changes of many keys. The values are borrowed from the pages. */
+void pages_find_many(const struct pages *p, struct pages_lookup *l);

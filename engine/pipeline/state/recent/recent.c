@@ -29,6 +29,9 @@
 #define SEQUENCE_SKIPPED_MAX 1000
 #define GROUP_SKIPPED_MAX    100
 
+#define NOTE_KEY_BYTES_MAX (STATE_KEY_HEADER_BYTES + 1) /* a ledger's note has its slot too */
+#define NOTES_BYTES_MAX    MIB
+
 #define CHANGES_OF_THREAD 8192 /* at least; merging them takes about a millisecond */
 
 struct recent *recent_create(void)
@@ -36,6 +39,7 @@ struct recent *recent_create(void)
     struct recent *r = memory_alloc(sizeof *r);
     *r = (struct recent){.pages = pages_create(),
                          .older = pages_create(),
+                         .notes = pages_create(),
                          .allowance.cache_bytes = LIMIT_BLOCK_CACHE_BYTES,
                          .bounds = time_bounds_create(),
                          .ends = group_ends_create()};
@@ -48,6 +52,7 @@ void recent_destroy(struct recent *r)
     change_log_close(&r->log);
     pages_release(r->pages);
     pages_release(r->older);
+    pages_release(r->notes);
     memory_free(r->bounds);
     group_ends_destroy(r->ends);
     pthread_mutex_destroy(&r->lock);
@@ -187,23 +192,59 @@ static bool is_before_end(struct rocksdb_store *s, struct slice key)
 
 bool recent_tables_may_have(struct rocksdb_store *s, struct slice key)
 {
-    if (!is_before_end(s, key)) {
+    struct group_ends *ends = s->recent->ends;
+    if (group_ends_is_beyond(ends, key) || !is_before_end(s, key)) {
         return false;
     }
-    struct group_ends *ends = s->recent->ends;
     struct slice header = group_ends_find_unknown(ends, key);
-    if (header.size > 0) {
-        char next[DEADLINE_KEY_HEADER_BYTES];
-        char *group = next + header.size - sizeof(uint16_t);
-        memcpy(next, header.data, header.size);
-        bytes_put_u16(group, (uint16_t)(bytes_get_u16(group) + 1));
-        const struct slice range[] = {header, {next, header.size}};
-        OWNED_BUFFER found = {.max = LIMIT_RECORD_BYTES_MAX};
-        bool is_known = find_last(s, range, GROUP_SKIPPED_MAX, &found);
-        struct slice last = buffer_slice(&found);
-        group_ends_note_last(ends, key, is_known ? &last : NULL);
+    if (header.size == 0) {
+        return true;
     }
+    char next[DEADLINE_KEY_HEADER_BYTES];
+    char *group = next + header.size - sizeof(uint16_t);
+    memcpy(next, header.data, header.size);
+    bytes_put_u16(group, (uint16_t)(bytes_get_u16(group) + 1));
+    const struct slice range[] = {header, {next, header.size}};
+    OWNED_BUFFER found = {.max = LIMIT_RECORD_BYTES_MAX};
+    bool is_known = find_last(s, range, GROUP_SKIPPED_MAX, &found);
+    struct slice last = buffer_slice(&found);
+    group_ends_note_last(ends, key, is_known ? &last : NULL);
     return !group_ends_is_beyond(ends, key);
+}
+
+static bool hides_always(void *context, struct slice key)
+{
+    (void)context;
+    (void)key;
+    return true;
+}
+
+void recent_keep_note(struct recent *r, struct slice key, struct slice value, uint64_t write_count)
+{
+    if (key.size > NOTE_KEY_BYTES_MAX) {
+        return;
+    }
+    LOCKED(&r->lock);
+    if (r->write_count != write_count || r->notes->bytes + value.size > NOTES_BYTES_MAX) {
+        return;
+    }
+    OWNED char *both = memory_alloc(key.size + value.size);
+    memory_put(both, key.data, key.size);
+    memory_put(both + key.size, value.data, value.size);
+    struct sorted_change note = {.key = both,
+                                 .key_size = (uint32_t)key.size & INT32_MAX,
+                                 .is_removal = value.data == NULL,
+                                 .value_size = (uint32_t)value.size};
+    struct pages_merge m = {&(struct sorted_changes){&note, 1}, hides_always, NULL, 1};
+    (void)pages_merge(&r->notes, &m);
+}
+
+/* The tables are about to change. */
+static void forget_tables(struct recent *r)
+{
+    time_bounds_forget_ends(r->bounds);
+    pages_release(r->notes);
+    r->notes = pages_create();
 }
 
 /* --- merging --- */
@@ -298,7 +339,7 @@ static void release_older(struct recent *r)
 static int finish_older(struct rocksdb_store *s, struct error *e)
 {
     struct recent *r = s->recent;
-    time_bounds_forget_ends(r->bounds);
+    forget_tables(r);
     int rc = catch_up_finish(&r->catch_up, s, r->older, e);
     if (rc != 0) {
         return rc;
@@ -392,6 +433,7 @@ int recent_prepare(struct rocksdb_store *s, const struct store_batch *b, bool is
     if (is_taken) {
         return catch_up_if_due(s, e);
     }
+    forget_tables(r);
     if (b == NULL) {
         int rc = catch_up_fully(s, e);
         if (rc == 0) {
@@ -399,7 +441,6 @@ int recent_prepare(struct rocksdb_store *s, const struct store_batch *b, bool is
         }
         return rc;
     }
-    time_bounds_forget_ends(r->bounds);
     store_batch_each(b, note_put, r);
     group_ends_advance(r->ends);
     return catch_up_fully(s, e);

@@ -33,6 +33,7 @@ struct recent {
     struct pages *pages;
     struct pages *older; /**< empty, unless the log has older records */
     bool has_kept;       /**< `pages` began as a copy of the older ones */
+    struct pages *notes; /**< copies of the tables' notes, which each epoch reads again */
     struct allowance allowance;
     struct time_bounds *bounds;
     struct group_ends *ends;
@@ -58,6 +59,13 @@ void recent_release(struct recent *r, struct recent_view *v, size_t found);
 
 /** With `lock` held. @return false only if the tables do not have the key */
 bool recent_tables_may_have(struct rocksdb_store *s, struct slice key);
+
+/**
+ * Remember what the tables had for a key, if it is a note's. No lock is held.
+ * @param value        data NULL: they lacked the key
+ * @param write_count  from before they were read
+ */
+void recent_keep_note(struct recent *r, struct slice key, struct slice value, uint64_t write_count);
 
 /** Sort a batch's changes of STATE, if they are to become recent changes. Else they go to the
  * tables at once. No lock is held. */

@@ -54,6 +54,34 @@ static size_t merge(struct pages **p, struct model *m, struct chance *chance, ui
     return bytes;
 }
 
+/* Look for every `step`-th key of a range at once. */
+static void compare_many(const struct pages *p, const struct model *m, uint32_t from,
+                         uint32_t count, uint32_t step)
+{
+    static char rooms[KEYS][40];
+    struct slice keys[KEYS];
+    struct slice found[KEYS];
+    uint32_t places[KEYS];
+    struct pages_lookup l = {keys, found, places, 0};
+    for (uint32_t i = from; i < from + count; i += step) {
+        keys[i] = key_of(i, rooms[i]);
+        found[i] = slice_of("untouched");
+        places[l.count++] = i;
+    }
+    pages_find_many(p, &l);
+    uint32_t lacking = 0;
+    for (uint32_t i = from; i < from + count; i += step) {
+        if (m->sizes[i] == ABSENT) {
+            assert_true(lacking < l.count && places[lacking++] == i);
+            assert_true(slice_is(found[i], "untouched"));
+        } else {
+            assert_int_equal(found[i].data == NULL ? REMOVED : (int)found[i].size, m->sizes[i]);
+            assert_true(found[i].size == 0 || found[i].data[0] == m->fills[i]);
+        }
+    }
+    assert_int_equal(lacking, l.count);
+}
+
 static void compare(const struct pages *p, const struct model *m)
 {
     struct pages_cursor walk = {.pages = p};
@@ -73,6 +101,11 @@ static void compare(const struct pages *p, const struct model *m)
         }
     }
     assert_false(pages_next(&walk, &c));
+    compare_many(p, m, 0, KEYS, 1);
+    compare_many(p, m, 0, KEYS, 37);
+    for (uint32_t from = 0; from + 3 <= KEYS; from += 3) {
+        compare_many(p, m, from, 1 + from / 3 % 3, 1);
+    }
 }
 
 static void pages_have_the_last_changes_and_readers_keep_theirs(void **state)
