@@ -79,6 +79,24 @@ static char *write_changes(rocksdb_sstfilewriter_t *w, sorted_change_fn next, vo
     return text;
 }
 
+/* @owns the caller */
+static rocksdb_options_t *options_of_file(const struct store_bulk *bulk, struct rocksdb_store *s,
+                                          enum store_family f)
+{
+    /* A whole filter stays in memory until its file is merged. With levels that may never happen.
+     * With tiers it is soon, or within a day if the file overlaps no other. */
+    bool has_whole_filter = f == STORE_STATE && s->has_tiers && !bulk->is_unbounded;
+    rocksdb_options_t *o =
+        (has_whole_filter ? store_new_tier_options : families[f].options)(s->cache);
+    /* Rows shrink to a third. Beside a compressed oldest run, plain ones would look three times as
+     * large as they are, and have all runs merged far too often. */
+    if (bulk->is_compressed || (f == STORE_STATE && atomic_load(&s->has_rows))) {
+        /* A file writer takes this compression before any other. */
+        rocksdb_options_set_bottommost_compression(o, rocksdb_lz4_compression);
+    }
+    return o;
+}
+
 int store_bulk_write_file(struct store_bulk *bulk, struct rocksdb_store *s, enum store_family f,
                           sorted_change_fn next, void *context, struct error *e)
 {
@@ -90,11 +108,7 @@ int store_bulk_write_file(struct store_bulk *bulk, struct rocksdb_store *s, enum
     if (rc != 0) {
         return rc;
     }
-    rocksdb_options_t *options =
-        bulk->has_whole_filter ? store_catch_up_options(s->cache) : families[f].options(s->cache);
-    if (bulk->is_compressed) { /* a file writer takes this compression before any other */
-        rocksdb_options_set_bottommost_compression(options, rocksdb_lz4_compression);
-    }
+    rocksdb_options_t *options = options_of_file(bulk, s, f);
     rocksdb_sstfilewriter_t *writer = store_ingest_writer(options);
     char *text = NULL;
     rocksdb_sstfilewriter_open(writer, path, &text);

@@ -31,10 +31,10 @@
 struct store_bulk {
     uint64_t numbers[STORE_FAMILY_COUNT]; /**< in the files' names; 0: the family goes to the log */
     uint32_t count;
-    size_t rest_bytes;     /**< of the batch, for the log */
-    bool is_state_recent;  /**< STATE goes to neither a file nor the log: recent/recent.h */
-    bool has_whole_filter; /**< its one file is written with store_catch_up_options */
-    bool is_compressed;    /**< its files are */
+    size_t rest_bytes;    /**< of the batch, for the log */
+    bool is_state_recent; /**< STATE goes to neither a file nor the log: recent/recent.h */
+    bool is_unbounded;    /**< its one file may have any size */
+    bool is_compressed;   /**< its files are, whatever the job */
 };
 
 static inline bool store_bulk_is_all(const struct store_bulk *bulk)

@@ -31,6 +31,7 @@ struct rocksdb_store {
     bool is_scratch;                  /**< it is thrown away, so nothing is compacted */
     bool has_tiers;                   /**< STATE is compacted in tiers: store_options.h */
     atomic_uint threads;              /**< store_budget */
+    atomic_bool has_rows;             /**< likewise */
     atomic_uint iterators;            /**< open ones */
     atomic_ullong bulk_count;         /**< files that were begun since it was opened */
     atomic_uint lookups_without_walk; /**< store_neighbors.h */

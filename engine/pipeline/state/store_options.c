@@ -129,7 +129,7 @@ rocksdb_options_t *store_state_options(rocksdb_cache_t *cache)
     return with_option(o, "memtable_insert_with_hint_prefix_extractor=" KEYS_THAT_ASCEND);
 }
 
-rocksdb_options_t *store_catch_up_options(rocksdb_cache_t *cache)
+rocksdb_options_t *store_new_tier_options(rocksdb_cache_t *cache)
 {
     rocksdb_options_t *o = store_state_options(cache);
     configure_tables(o, cache, WHOLE_FILTER, STATE_BLOCK_BYTES);
@@ -151,9 +151,6 @@ rocksdb_options_t *store_state_in_tiers(rocksdb_options_t *state)
     rocksdb_options_set_level_compaction_dynamic_level_bytes(state, 0);
     rocksdb_options_set_target_file_size_base(state, TIER_FILE_BYTES);
     rocksdb_options_set_target_file_size_multiplier(state, 1);
-    /* Only the oldest run is compressed: the others are written again sooner. */
-    int compression[] = {rocksdb_no_compression};
-    rocksdb_options_set_compression_per_level(state, compression, 1);
     rocksdb_options_set_bottommost_compression(state, rocksdb_lz4_compression);
     return with_option(state, TIER_MERGE_ALL_DAILY);
 }

@@ -21,7 +21,7 @@ rocksdb_options_t *store_database_options(bool create);
 rocksdb_options_t *store_state_options(rocksdb_cache_t *cache);
 /** Options for writing a file of STATE that has a bounded size, and is soon merged. Its filter is
  *  in one piece, which a lookup asks at a third of the cost, and stays in memory. */
-rocksdb_options_t *store_catch_up_options(rocksdb_cache_t *cache);
+rocksdb_options_t *store_new_tier_options(rocksdb_cache_t *cache);
 /** Make RocksDB merge sorted runs of similar size, in place of keeping levels. That writes each
  *  entry less often, and needs more of the disk. It opens a store of either kind. Takes `state`. */
 rocksdb_options_t *store_state_in_tiers(rocksdb_options_t *state);

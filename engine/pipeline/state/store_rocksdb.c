@@ -316,6 +316,7 @@ static int rocksdb_store_write_sorted(struct store *base, const struct store_sor
     }
     /* A file that is most of the state will not be merged for long. */
     struct writing w = {.store = s,
+                        .bulk.is_unbounded = true,
                         .bulk.is_compressed = changes->bytes > store_table_bytes(s, STORE_STATE)};
     int rc = store_bulk_write_file(&w.bulk, s, STORE_STATE, changes->next, changes->context, e);
     if (rc != 0) {
@@ -330,6 +331,7 @@ static void rocksdb_store_set_budget(struct store *base, struct store_budget b)
     struct rocksdb_store *s = (struct rocksdb_store *)base;
     recent_set_budget(s, b);
     atomic_store(&s->threads, b.threads);
+    atomic_store(&s->has_rows, b.has_rows);
 }
 
 /* Removing a range first moves all recent changes into the tables. The range used here has no keys:

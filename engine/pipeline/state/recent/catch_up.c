@@ -8,9 +8,7 @@ static void prepare_file(struct catch_up *c, struct rocksdb_store *s, const stru
 {
     c->store = s;
     c->left = (struct pages_cursor){.pages = p};
-    /* The filter stays in memory until the file is merged. With levels that may never happen. With
-     * tiers it is soon, or within a day if the file overlaps no other. */
-    c->file = (struct store_bulk){.has_whole_filter = s->has_tiers};
+    c->file = (struct store_bulk){0};
     error_clear(&c->error);
     atomic_store(&c->is_written, false);
 }

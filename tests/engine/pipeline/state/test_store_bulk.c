@@ -140,6 +140,19 @@ static void a_file_that_is_most_of_the_state_is_compressed(void **state)
     assert_in_range(bytes_of(x, ".sst"), changes.bytes / 1000, changes.bytes / 10);
 }
 
+static void only_the_state_of_a_job_with_rows_is_compressed(void **state)
+{
+    struct fixture *x = *state;
+    uint64_t family_bytes = KEY_COUNT * LARGE_BYTES;
+    assert_int_equal(write_numbered(x, 1, LARGE_BYTES), 0);
+    assert_in_range(bytes_of(x, ".sst"), 2 * family_bytes, 3 * family_bytes);
+    uint64_t before = bytes_of(x, ".sst");
+    store_set_budget(x->store, (struct store_budget){LIMIT_BLOCK_CACHE_BYTES, 1, true});
+    assert_int_equal(write_numbered(x, 2, 2 * LARGE_BYTES), 0);
+    assert_in_range(bytes_of(x, ".sst") - before, 2 * family_bytes, 2 * family_bytes * 11 / 10);
+    assert_number(x->store, 2);
+}
+
 static void a_copy_has_what_came_as_files(void **state)
 {
     struct fixture *x = *state;
@@ -351,6 +364,7 @@ TEST_SUITE()
     const struct CMUnitTest tests[] = {
         TEST(large_and_small_batches_replace_each_other),
         TEST(a_file_that_is_most_of_the_state_is_compressed),
+        TEST(only_the_state_of_a_job_with_rows_is_compressed),
         TEST(a_copy_has_what_came_as_files),
 #ifdef TIDEMILL_FAILPOINTS
         TEST(a_store_whose_levels_fill_from_the_top_gets_no_files),

@@ -84,7 +84,7 @@ static void tables_have_the_format_of_the_oldest_rocksdb(void **state)
     (void)state;
     rocksdb_options_t *(*const kinds[])(rocksdb_cache_t *) = {
         store_small_options, store_state_options, tiered_options,
-        store_redo_options,  store_parts_options, store_catch_up_options};
+        store_redo_options,  store_parts_options, store_new_tier_options};
     rocksdb_cache_t *cache = rocksdb_cache_create_lru(LIMIT_BLOCK_CACHE_BYTES);
     char *folder = folder_create();
     OWNED char *path = text_path(folder, "table.sst");
