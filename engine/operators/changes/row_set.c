@@ -131,7 +131,7 @@ static bool lacks_rows(const struct row_writer *w)
 
 static size_t bytes_wanted(const struct row_writer *w)
 {
-    return w->wants.bytes > HEAD_BYTES_WANTED ? w->wants.bytes : HEAD_BYTES_WANTED;
+    return w->wants.bytes > 0 ? w->wants.bytes : HEAD_BYTES_WANTED;
 }
 
 static bool has_room(const struct row_writer *w)

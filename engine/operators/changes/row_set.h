@@ -83,7 +83,7 @@ struct row_wants {
     uint32_t count; /**< at least 1 */
     size_t
         tie_size; /**< also those whose names begin with as many bytes of the last, and one more */
-    size_t bytes; /**< it takes more rows while it is smaller than this, or than 256 bytes */
+    size_t bytes; /**< it takes more rows while it is smaller than this; 0: 256 bytes */
     bool is_counted; /**< a name may be added many times. Its value is the count, a u64 */
 };
 

@@ -118,6 +118,7 @@ static void try_a_set(uint64_t seed)
     delta_init(&w.delta, w.task.store, 1, LIMIT_DELTA_BYTES);
     for (uint32_t epoch = 0; epoch < 30; epoch++) {
         w.wants.count = epoch % 10 == 0 ? 1 + chance_below(&w.chance, 30) : w.wants.count;
+        w.wants.bytes = (size_t[]){0, 1, KIB}[chance_below(&w.chance, 3)];
         uint32_t end = epoch % 2 == 0 ? NAMES : chance_below(&w.chance, NAMES);
         uint32_t changed = percents[chance_below(&w.chance, 5)];
         run_epoch(&w, end, changed, percents[chance_below(&w.chance, 5)]);

@@ -126,8 +126,10 @@ static enum row_difference difference_of(struct ledgers *all, struct ledger *l,
 static int send_difference(struct ledgers *all, struct ledger *l, struct slice key,
                            const struct slice entries[2], const struct row_id *id, struct error *e)
 {
-    struct entry_reader old = entry_first_row(entries[0]);
-    struct entry_reader new = entry_first_row(entries[1]);
+    struct entry_reader old;
+    struct entry_reader new;
+    entry_first_row(&old, entries[0]);
+    entry_first_row(&new, entries[1]);
     int rc = 0;
     while (rc == 0 && !old.in.failed && old.row.size + new.row.size > 0) {
         int order = compare_rows(&old, &new);
@@ -181,9 +183,9 @@ static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, str
 static int send_settled(struct ledgers *all, const struct ledger *l, struct slice key,
                         struct slice entry, struct error *e)
 {
-    struct entry_reader r = entry_first_row(entry);
+    struct entry_reader r;
     int rc = 0;
-    for (; rc == 0 && r.row.size > 0; entry_next_row(&r)) {
+    for (entry_first_row(&r, entry); rc == 0 && r.row.size > 0; entry_next_row(&r)) {
         rc = send(all, l, key, &r, CHANGE_SETTLED, e);
     }
     return rc == 0 && r.in.failed ? damaged(e) : rc;

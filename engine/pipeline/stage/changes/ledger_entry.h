@@ -47,14 +47,10 @@ static inline void entry_next_row(struct entry_reader *r)
     r->number = is_same ? r->number + 1 : 0;
 }
 
-/* Copying the result of a call would wait for its stores. */
-static inline __attribute__((always_inline)) struct entry_reader entry_first_row(struct slice entry)
+static inline void entry_first_row(struct entry_reader *r, struct slice entry)
 {
-    struct entry_reader r = {.row = {"", 0}};
-    reader_init(&r.in, entry.data, entry.size);
-    if (entry.size > 0) {
-        r.branch = reader_u8(&r.in);
-        r.row = change_read_string(&r.in);
-    }
-    return r;
+    reader_init(&r->in, entry.data, entry.size);
+    r->branch = entry.size > 0 ? reader_u8(&r->in) : 0;
+    r->row = entry.size > 0 ? change_read_string(&r->in) : (struct slice){"", 0};
+    r->number = 0;
 }

@@ -162,7 +162,8 @@ static bool restore_row(struct narrowed *n, const struct mill_group *g, struct s
 void narrowed_restore(struct narrowed *n, const struct mill_group *g, struct slice entry,
                       struct buffer *into)
 {
-    for (struct entry_reader r = entry_first_row(entry); r.row.size > 0; entry_next_row(&r)) {
+    struct entry_reader r;
+    for (entry_first_row(&r, entry); r.row.size > 0; entry_next_row(&r)) {
         (void)!buffer_append_byte(into, r.branch);
         if (!restore_row(n, g, r.row, into)) {
             buffer_clear(into);
