@@ -19,7 +19,7 @@ M.CHANGES, M.HAS_HOLES, M.DROPS_TEXTS, M.HAS_ALIAS = 1, 2, 4, 8 -- bits of a wri
 
 local TAKE, FAIL, TEXTS, RECORDS, SAY = 0, 1, 2, 3, 4 -- enum marshal_request
 local NULLS_DROPPED, NULLS_SHOWN = 0, 3
-local HAS_TEXTS, SLOT_COUNT = 7, 14 + 512 -- enum marshal_slot
+local HAS_TEXTS, SLOT_COUNT = 7, 14 + 512 + 64 -- enum marshal_slot
 
 local NAMES_MAX = 1024 -- of a shape, for the marks of parts
 

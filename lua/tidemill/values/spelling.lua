@@ -19,7 +19,7 @@ M.NULL = NULL
 
 local DEPTH_MAX = 32 -- LIMIT_VALUE_DEPTH_MAX
 
--- The metatable is {MARK, texts, is_object}.
+-- The metatable is {MARK, texts, is_object}. C may add more (marshal/texts.h).
 local MARK = {}
 M.MARK = MARK
 local has_any = false -- whether this Lua state ever had a table with texts

@@ -156,6 +156,27 @@ it("a small table is plain if it is written without a hole or a change", functio
    assert.equal(0, marshal.is_plain({ ("x"):rep(5000) }, captured))
 end)
 
+it("objects that share their texts are written each with its own numbers", function()
+   local function read(text) return marshal.read_json(text, #text) end
+   local TEXT, captured = '{"a":1.50,"b":0.0,"c":3}', { [CAPTURED] = true }
+   assert.equal(getmetatable(read(TEXT)), getmetatable(read(TEXT)))
+   for _, change in ipairs { {}, { a = 2.5 }, { b = -0.0 }, { b = "0.0" }, { c = 1.5 }, { 7 } } do
+      local t = read(TEXT)
+      for name, value in pairs(change) do t[name] = value end
+      assert.equal(written(plain.pack, t), written(values.pack, t))
+      t.a = nil
+      assert.equal(written(plain.pack_kept, t, refuse, captured),
+         written(values.pack_kept, t, refuse, captured))
+      assert.equal(0, marshal.is_plain(t, captured))
+   end
+   getmetatable(read(TEXT)).__index = { d = 4 }
+   assert.is_nil(read(TEXT).d)
+   for i = 1, 2000 do
+      local text = ('{"a":%d.0,"%s":0.%d0}'):format(i % 90, one_of { "b", "c" }, i % 7)
+      assert.equal(text .. " nil", written(values.json, read(text), 1))
+   end
+end)
+
 it("a table that a large state has twice is found", function()
    local state = {}
    for i = 1, 100 do state[i] = {} end

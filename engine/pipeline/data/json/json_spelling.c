@@ -87,11 +87,16 @@ bool mill_json_spelled(struct buffer *b, double v, const char *text, size_t size
     return true;
 }
 
-bool mill_pack_spelled(struct buffer *b, double v, const char *text, size_t size)
+bool json_spelling_is_packed(struct slice text, double v)
 {
     struct mill_cell cell;
+    return is_text_of(text, v, &cell) && is_spelled(&cell, text);
+}
+
+bool mill_pack_spelled(struct buffer *b, double v, const char *text, size_t size)
+{
     struct slice spelling = {text, size};
-    if (!is_text_of(spelling, v, &cell) || !is_spelled(&cell, spelling)) {
+    if (!json_spelling_is_packed(spelling, v)) {
         return false;
     }
     msgpack_add_spelled(b, v, spelling);

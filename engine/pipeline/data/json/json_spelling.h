@@ -19,3 +19,6 @@ struct slice json_spelling(const struct mill_cursor *c);
 
 /** Whether a number has more digits than every double keeps. Zeros at its ends do not count. */
 bool json_spelling_is_long(struct slice text);
+
+/** Whether mill_pack_spelled would write a number with this text. */
+bool json_spelling_is_packed(struct slice text, double v);

@@ -9,7 +9,7 @@
 
 #include <math.h>
 
-#include "pipeline/script/marshal/marshal.h"
+#include "pipeline/script/marshal/texts.h"
 
 #define FEW_MEMBERS 32 /* members collected before their table is made, to know its size */
 
@@ -156,29 +156,21 @@ static inline TValue *place_of(lua_State *L, GCtab *t, GCstr *name)
     return &node->val;
 }
 
-static inline void add_text(lua_State *L, GCtab **texts, const TValue *name, struct slice text)
-{
-    *texts = *texts != NULL ? *texts : new_object(L, 1);
-    GCstr *s = lj_str_new(L, text.data, text.size);
-    setstrV(L, lj_tab_set(L, *texts, name), s);
-}
-
-static inline bool attach_texts(struct maker *m, GCtab *t, GCtab *texts, bool is_object)
+static inline bool attach_texts(struct maker *m, GCtab *t, const struct new_texts *texts,
+                                bool is_object)
 {
     if (!tvistrue(arrayslot(m->context, MARSHAL_HAS_TEXTS))) {
         return ask(m, MARSHAL_TEXTS);
     }
-    GCtab *meta = lj_tab_new(m->L, 4, 0);
-    *arrayslot(meta, 1) = *arrayslot(m->context, MARSHAL_MARK);
-    settabV(m->L, arrayslot(meta, 2), texts);
-    setboolV(arrayslot(meta, 3), is_object);
+    GCtab *meta = marshal_texts_meta(m->L, m->context, t, texts, is_object);
     setgcref(t->metatable, obj2gco(meta));
     return true;
 }
 
-static inline bool end_object(struct maker *m, GCtab *t, GCtab *texts, bool is_empty)
+static inline bool end_object(struct maker *m, GCtab *t, const struct new_texts *texts,
+                              bool is_empty)
 {
-    if (texts != NULL) {
+    if (texts->count > 0) {
         return attach_texts(m, t, texts, true);
     }
     if (is_empty) {
@@ -190,7 +182,7 @@ static inline bool end_object(struct maker *m, GCtab *t, GCtab *texts, bool is_e
 /* Make a member's value of its JSON text (read_json.c). @param nulls  enum mill_nulls
  * @param text  in its object  @param texts  of the member's table */
 bool marshal_read_member(struct maker *m, size_t nulls, TValue *v, struct slice text,
-                         const TValue *name, GCtab **texts);
+                         const TValue *name, struct new_texts *texts);
 
 /* The size of the array that a list gets by appending. Where `#` finds the end of a list with holes
  * depends on it. */

@@ -48,6 +48,9 @@ enum marshal_slot {
 };
 
 #define MARSHAL_NAME_BITS 9
+/** After the names: the first of 2^MARSHAL_META_BITS metatables that tables share (texts.h). */
+#define MARSHAL_METAS     (MARSHAL_NAMES + (1u << MARSHAL_NAME_BITS))
+#define MARSHAL_META_BITS 6
 
 /** What a box asks of Lua. */
 enum marshal_request {

@@ -31,7 +31,7 @@ static inline int compare_name(const struct partial_maker *r, const struct json_
 }
 
 static inline bool make_whole(struct partial_maker *r, TValue *v, const struct json_part *p,
-                              const TValue *name, GCtab **texts)
+                              const TValue *name, struct new_texts *texts)
 {
     struct slice value = json_part_value(r->outlines, p);
     if (p->kind == JSON_PART_STRING) {
@@ -50,7 +50,7 @@ static bool make_object(struct partial_maker *r, TValue *v, struct json_part *ob
 /* What may have a text (values/spelling.lua) is never a link.
  * @param how  see SHAPE_NAMES; NULL stands for false */
 static inline bool make_member(struct partial_maker *r, TValue *v, struct json_part *p,
-                               const TValue *name, const TValue *how, GCtab **texts)
+                               const TValue *name, const TValue *how, struct new_texts *texts)
 {
     if (how != NULL && tvistab(how) && p->kind == JSON_PART_OBJECT) {
         return make_object(r, v, p, tabV(how));
@@ -88,7 +88,7 @@ static inline GCtab *take_table(const struct partial_maker *r, GCtab *shape)
 }
 
 static bool make_named(struct partial_maker *r, GCtab *t, struct json_part *object,
-                       const GCtab *shape, GCtab **texts)
+                       const GCtab *shape, struct new_texts *texts)
 {
     uint32_t at = object->first;
     uint32_t count = shape_count(shape);
@@ -115,7 +115,7 @@ static bool make_named(struct partial_maker *r, GCtab *t, struct json_part *obje
 }
 
 static bool make_all(struct partial_maker *r, GCtab *t, const struct json_part *object,
-                     const GCtab *shape, GCtab **texts)
+                     const GCtab *shape, struct new_texts *texts)
 {
     uint32_t i = 0;
     uint32_t count = shape_count(shape);
@@ -144,11 +144,11 @@ static bool make_object(struct partial_maker *r, TValue *v, struct json_part *ob
 {
     bool sets_any = tvistrue(arrayslot(shape, SHAPE_SETS_ANY));
     GCtab *t = sets_any ? new_object(r->m.L, object->count + 1) : take_table(r, shape);
-    GCtab *texts = NULL;
+    NEW_TEXTS(texts);
     settabV(r->m.L, v, t);
     return (sets_any ? make_all(r, t, object, shape, &texts)
                      : make_named(r, t, object, shape, &texts)) &&
-           end_object(&r->m, t, texts, object->count == 0);
+           end_object(&r->m, t, &texts, object->count == 0);
 }
 
 GCtab *mill_marshal_read_partial(lua_State *L, GCtab *context, const char *text, size_t size,
@@ -171,7 +171,7 @@ static bool add_whole(struct partial_maker *r, GCtab *t, const struct json_part 
 {
     TValue name;
     TValue value;
-    GCtab *texts = NULL;
+    NEW_TEXTS(texts);
     set_string(r->m.L, &name, r->outlines->data + p->name_at, p->name_size);
     bool is_made = make_whole(r, &value, p, &name, &texts);
     if (is_made) {

@@ -108,7 +108,7 @@ static void set_document(struct json_reader *r, TValue *v, struct slice text)
 
 /* Convert the value that a cursor has just read, which is not null. @param key  in the table */
 static inline bool read_member(struct json_reader *r, TValue *v, const struct mill_cursor *c,
-                               const TValue *key, GCtab **texts, uint32_t depth)
+                               const TValue *key, struct new_texts *texts, uint32_t depth)
 {
     const struct mill_cell *cell = &c->value;
     if (cell_is_near(cell) && marshal_set_exact(r->m.L, r->m.context, v, json_spelling(c),
@@ -118,7 +118,7 @@ static inline bool read_member(struct json_reader *r, TValue *v, const struct mi
     if (set_scalar(r->m.L, v, cell)) {
         uint32_t size = cell->known != 0 ? mill_spelling_size(c) : 0;
         if (size > 0) {
-            add_text(r->m.L, texts, key, (struct slice){c->at - size, size});
+            marshal_add_text(r->m.L, texts, key, (struct slice){c->at - size, size});
         }
         return true;
     }
@@ -136,13 +136,13 @@ static inline bool read_member(struct json_reader *r, TValue *v, const struct mi
     return (cell->kind == MILL_RECORD ? read_object : read_list)(r, v, text, depth + 1);
 }
 
-static bool read_null(struct json_reader *r, TValue *v, const TValue *name, GCtab **texts)
+static bool read_null(struct json_reader *r, TValue *v, const TValue *name, struct new_texts *texts)
 {
     setnilV(v);
     if (r->nulls == MARSHAL_NULLS_SHOWN) {
         show_null(&r->m, v);
     } else if (r->nulls == MILL_NULLS_KEPT) {
-        add_text(r->m.L, texts, name, (struct slice){"null", 4});
+        marshal_add_text(r->m.L, texts, name, (struct slice){"null", 4});
     }
     return r->nulls != MILL_NULLS_NOT_SAID || ask_with(&r->m, MARSHAL_SAY, strV(name));
 }
@@ -154,7 +154,7 @@ static bool read_object(struct json_reader *r, TValue *v, struct slice text, uin
     struct object o;
     o.t = o.nulls = NULL;
     o.count = o.null_count = 0;
-    GCtab *texts = NULL;
+    NEW_TEXTS(texts);
     struct mill_cursor c = {0};
     mill_json_begin(&c, text.data, text.size);
     while (mill_json_next(&c, r->scratch)) {
@@ -176,7 +176,7 @@ static bool read_object(struct json_reader *r, TValue *v, struct slice text, uin
     }
     GCtab *t = table_of(L, &o);
     settabV(L, v, t);
-    return end_object(&r->m, t, texts, o.count == o.null_count);
+    return end_object(&r->m, t, &texts, o.count == o.null_count);
 }
 
 static bool read_list(struct json_reader *r, TValue *v, struct slice text, uint32_t depth)
@@ -184,7 +184,7 @@ static bool read_list(struct json_reader *r, TValue *v, struct slice text, uint3
     struct elements all;
     all.t = NULL;
     all.count = 0;
-    GCtab *texts = NULL;
+    NEW_TEXTS(texts);
     struct mill_cursor c = {0};
     mill_json_begin(&c, text.data, text.size);
     while (mill_json_next(&c, r->scratch)) {
@@ -198,11 +198,11 @@ static bool read_list(struct json_reader *r, TValue *v, struct slice text, uint3
     }
     GCtab *t = list_of(r->m.L, &all);
     settabV(r->m.L, v, t);
-    return texts == NULL || attach_texts(&r->m, t, texts, false);
+    return texts.count == 0 || attach_texts(&r->m, t, &texts, false);
 }
 
 bool marshal_read_member(struct maker *m, size_t nulls, TValue *v, struct slice text,
-                         const TValue *name, GCtab **texts)
+                         const TValue *name, struct new_texts *texts)
 {
     struct json_reader r = {
         .m = *m, .nulls = nulls, .scratch = marshal_buffer(m->context, MARSHAL_SCRATCH)};

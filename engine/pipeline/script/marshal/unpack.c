@@ -125,9 +125,9 @@ static inline bool has_room(struct unpacker *u, size_t values, uint32_t depth)
     return true;
 }
 
-static void take_text(struct unpacker *u, GCtab **texts, const TValue *name)
+static void take_text(struct unpacker *u, struct new_texts *texts, const TValue *name)
 {
-    add_text(u->m.L, texts, name, u->text);
+    marshal_add_text(u->m.L, texts, name, u->text);
     u->text.data = NULL;
 }
 
@@ -137,7 +137,7 @@ static bool unpack_array(struct unpacker *u, TValue *v, uint32_t count, uint32_t
         return false;
     }
     GCtab *t = lj_tab_new(u->m.L, count > 0 ? count + 1 : 0, 0);
-    GCtab *texts = NULL;
+    NEW_TEXTS(texts);
     settabV(u->m.L, v, t);
     for (uint32_t i = 1; i <= count; i++) {
         TValue *element = arrayslot(t, i);
@@ -151,7 +151,7 @@ static bool unpack_array(struct unpacker *u, TValue *v, uint32_t count, uint32_t
             take_text(u, &texts, &name);
         }
     }
-    return texts == NULL || attach_texts(&u->m, t, texts, false);
+    return texts.count == 0 || attach_texts(&u->m, t, &texts, false);
 }
 
 static bool unpack_rare_name(struct unpacker *u, TValue *name, uint32_t depth)
@@ -187,7 +187,7 @@ static bool unpack_map(struct unpacker *u, TValue *v, uint32_t count, uint32_t d
     }
     lua_State *L = u->m.L;
     GCtab *t = new_object(L, count);
-    GCtab *texts = NULL;
+    NEW_TEXTS(texts);
     settabV(L, v, t);
     for (uint32_t i = 0; i < count; i++) {
         TValue name;
@@ -202,7 +202,7 @@ static bool unpack_map(struct unpacker *u, TValue *v, uint32_t count, uint32_t d
         }
         *(tvisstr(&name) ? place_of(L, t, strV(&name)) : lj_tab_set(L, t, &name)) = value;
     }
-    return end_object(&u->m, t, texts, count == 0);
+    return end_object(&u->m, t, &texts, count == 0);
 }
 
 static void list_records(struct unpacker *u, struct slice bytes)

@@ -273,7 +273,7 @@ __attribute__((always_inline)) static inline void look_at(struct writer *w, GCta
         return;
     }
     bool loses_meta = texts.of == NULL && !(texts.is_object && length_of(t, false) == 0);
-    w->drops_texts |= texts.of != NULL && loses_texts(w, t, texts.of);
+    w->drops_texts |= texts.of != NULL && !texts.are_checked && loses_texts(w, t, texts.of);
     w->changes = loses_meta || has_name(w->L, w->captured, t);
 }
 
@@ -309,8 +309,9 @@ static void pack_object(struct writer *w, GCtab *t, GCtab *texts, size_t depth)
     w->members->size = first;
 }
 
-/* @return false: it takes pack_object */
-static inline bool pack_few_members(struct writer *w, const GCtab *t, size_t depth)
+/* @param meta  NULL, or has checked texts. @return false: it takes pack_object */
+static inline bool pack_few_members(struct writer *w, const GCtab *t, const GCtab *meta,
+                                    size_t depth)
 {
     uint8_t places[FEW_NAMES];
     int count = sort_few_members(t, places);
@@ -321,7 +322,13 @@ static inline bool pack_few_members(struct writer *w, const GCtab *t, size_t dep
     for (int i = 0; i < count && !w->has_stopped; i++) {
         const Node *node = &noderef(t->node)[places[i]];
         pack_string(w->b, strV(&node->key));
-        pack_value(w, &node->val, depth + 1);
+        const GCstr *text = meta != NULL ? texts_find_checked(meta, &node->key) : NULL;
+        if (text != NULL) {
+            msgpack_add_spelled(w->b, numberVnum(&node->val),
+                                (struct slice){strdata(text), text->len});
+        } else {
+            pack_value(w, &node->val, depth + 1);
+        }
     }
     return true;
 }
@@ -369,7 +376,7 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
     if (w->b->failed) {
         return;
     }
-    struct spelling texts = texts_of(w->context, t);
+    struct spelling texts = checked_texts_of(w->context, t);
     if (partial_has_rest(t)) {
         pack_partial(w, t, texts, depth);
         return;
@@ -381,7 +388,8 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
     if (w->captured != NULL && !w->changes) {
         look_at(w, t, texts);
     }
-    if (texts.of == NULL && pack_few_members(w, t, depth)) {
+    const GCtab *checked = texts.are_checked ? tabref(t->metatable) : NULL;
+    if ((texts.of == NULL || checked != NULL) && pack_few_members(w, t, checked, depth)) {
         return;
     }
     int32_t length = length_of(t, texts.is_object);
@@ -474,12 +482,12 @@ static bool is_plain(struct writer *w, GCtab *t, size_t depth, int64_t *room)
     if (t == w->null) {
         return true;
     }
-    struct spelling texts = texts_of(w->context, t);
+    struct spelling texts = checked_texts_of(w->context, t);
     meet(w, t, depth);
     look_at(w, t, texts);
     *room -= marshal_places(t);
     bool is_so = !w->changes && *room >= 0 && depth <= LIMIT_VALUE_DEPTH_MAX &&
-                 (texts.of == NULL || has_its_texts(w, t, texts.of));
+                 (texts.of == NULL || texts.are_checked || has_its_texts(w, t, texts.of));
     for (uint32_t i = 0; i < t->asize && is_so; i++) {
         is_so = tvisnil(arrayslot(t, i)) || is_plain_member(w, arrayslot(t, i), depth, room);
     }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "pipeline/script/marshal/numbers.h"
+#include "pipeline/script/marshal/texts.h"
 
 struct writer {
     lua_State *L;
@@ -35,17 +36,26 @@ static inline struct writer writer_of(lua_State *L, GCtab *context, struct buffe
 struct spelling {
     GCtab *of; /* NULL: the table has no texts */
     bool is_object;
+    bool are_checked; /* texts_are_checked; only checked_texts_of sets it */
 };
 
 static inline struct spelling texts_of(const GCtab *context, const GCtab *t)
 {
     const GCtab *meta = tabref(t->metatable);
-    if (meta == NULL || meta->asize < 4 || !tvistab(arrayslot(meta, 1)) ||
-        tabV(arrayslot(meta, 1)) != marshal_table(context, MARSHAL_MARK) ||
-        !tvistab(arrayslot(meta, 2))) {
+    if (meta == NULL || meta->asize < TEXTS_CHECKED || !tvistab(arrayslot(meta, TEXTS_MARK)) ||
+        tabV(arrayslot(meta, TEXTS_MARK)) != marshal_table(context, MARSHAL_MARK) ||
+        !tvistab(arrayslot(meta, TEXTS_ALL))) {
         return (struct spelling){.is_object = meta == marshal_table(context, MARSHAL_OBJECT)};
     }
-    return (struct spelling){tabV(arrayslot(meta, 2)), tvistruecond(arrayslot(meta, 3))};
+    return (struct spelling){.of = tabV(arrayslot(meta, TEXTS_ALL)),
+                             .is_object = tvistruecond(arrayslot(meta, TEXTS_IS_OBJECT))};
+}
+
+static inline struct spelling checked_texts_of(const GCtab *context, GCtab *t)
+{
+    struct spelling texts = texts_of(context, t);
+    texts.are_checked = texts.of != NULL && texts_are_checked(t, tabref(t->metatable));
+    return texts;
 }
 
 /* Warn if a table that is written has a field only through __index (inherited.c). */
