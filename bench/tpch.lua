@@ -1,5 +1,6 @@
 -- Five questions of TPC-H, over Debezium's events of its tables. tpch.sql has them in SQL.
 -- They are written in the obvious way: no step drops fields by hand.
+-- The largest table is the last source, which gets what the others leave of a batch.
 local mill = require "tidemill"
 
 local job, input = mill.job("tpch"), mill.arg("input")
@@ -47,10 +48,11 @@ end
 function queries.q9()
    local sellers = rows("supplier"):map_keys("s_nationkey"):join(rows("nation"))
       :map_keys(function(_, v) return v.left.s_suppkey end)
+   local part, partsupp, orders = rows("part"), rows("partsupp"), rows("orders")
    rows("lineitem"):map_keys("l_partkey")
-      :join(rows("part"):filter(function(_, p) return p.p_name:find("green") end))
-      :map_values("left"):map_keys { "l_partkey", "l_suppkey" }:join(rows("partsupp"))
-      :map_keys(function(_, v) return v.left.l_orderkey end):join(rows("orders"))
+      :join(part:filter(function(_, p) return p.p_name:find("green") end))
+      :map_values("left"):map_keys { "l_partkey", "l_suppkey" }:join(partsupp)
+      :map_keys(function(_, v) return v.left.l_orderkey end):join(orders)
       :map_keys(function(_, v) return v.left.left.l_suppkey end):join(sellers)
       :map_keys(function(_, v)
          return { v.right.right.n_name, v.left.right.o_orderdate:sub(1, 4) }
@@ -63,26 +65,27 @@ function queries.q9()
 end
 
 function queries.q13()
+   local customer = rows("customer")
    local plain = rows("orders")
       :filter(function(_, o) return not o.o_comment:find("special.*requests") end)
-   rows("customer"):left_outer_join(plain:map_keys("o_custkey"))
+   customer:left_outer_join(plain:map_keys("o_custkey"))
       :running():sum(function(v) return v.right and 1 or 0 end)
       :map_keys(function(_, n) return n end):running():count()
       :to_sqlite(result("orders", "customers"))
 end
 
 function queries.q21()
-   local lineitem = rows("lineitem")
+   local sellers = rows("supplier"):map_keys("s_nationkey")
+      :join(rows("nation"):filter(function(_, n) return n.n_name == "SAUDI ARABIA" end))
+      :map_values("left"):map_keys("s_suppkey")
+   local orders, lineitem = rows("orders"), rows("lineitem")
    local alone = lineitem:map_keys("l_orderkey")
       :running():summarize { all = mill.distinct("l_suppkey"),
          late = mill.distinct(function(l) return is_late(l) and l.l_suppkey or nil end) }
       :filter(function(_, n) return n.all > 1 and n.late == 1 end)
-   local sellers = rows("supplier"):map_keys("s_nationkey")
-      :join(rows("nation"):filter(function(_, n) return n.n_name == "SAUDI ARABIA" end))
-      :map_values("left"):map_keys("s_suppkey")
    lineitem:filter(function(_, l) return is_late(l) end):map_keys("l_suppkey"):join(sellers)
       :map_keys(function(_, v) return v.left.l_orderkey end)
-      :join(rows("orders"):filter(function(_, o) return o.o_orderstatus == "F" end)):join(alone)
+      :join(orders:filter(function(_, o) return o.o_orderstatus == "F" end)):join(alone)
       :map_keys(function(_, v) return v.left.left.right.s_name end)
       :running():count():top_keys(100)
       :to_sqlite(result("s_name", "n"))

@@ -25,7 +25,7 @@ from .workloads import MEMORY, Result, Workload
 
 SQL = read_queries(BENCH / "tpch.sql")
 EVENTS_A_SCALE = 100_000_000  # of --events
-IDLE_SHARE = 0.01  # of a core: a job that takes less has settled
+IDLE_SHARE = 0.05  # of a core: a job that takes less has settled. Some idle ones take 0.02
 DISK = Measure("disk_bytes", "MB on disk", scale=1e-6, digits=1, ratio=True)
 
 
@@ -98,7 +98,7 @@ def _watch(job: subprocess.Popen[bytes], log: Path, events: int, settle_s: float
         wait(settle_s)
         before_s, cpu_s = cpu_s, machine.cpu_s(proc)
         if cpu_s - before_s < IDLE_SHARE * settle_s:
-            return {"load_before": load, "wall_s": round(wall_s, 2), "cpu_s": cpu_s,
+            return {"load_before": load, "wall_s": round(wall_s, 2), "cpu_s": before_s,
                     "rss_mib": machine.peak_mib(proc), "others_cpu_s": round(others_s, 2)}
 
 
