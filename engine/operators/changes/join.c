@@ -30,15 +30,6 @@ static const struct slice right_tag = {"\1", 1};
 static const struct slice left_tag = {"\2", 1};
 static const struct slice events_tag = {"\3", 1};
 
-/* A change of the other side reads all rows, and a walk over the store costs as much as many KiB.
- * A set that needs the walk anyway keeps a small head, since each change writes the head again. */
-static struct row_wants wants_of(struct slice set)
-{
-    struct row_head head;
-    bool is_inline = row_head_read(set, &head) && head.others == 0;
-    return (struct row_wants){.count = 1, .bytes = is_inline ? KIB : 1};
-}
-
 /* A row of one side, before and after the epoch. */
 struct side_row {
     struct slice id;
@@ -212,10 +203,11 @@ static int take_right(struct join *j, struct error *e)
     struct group *g = j->g;
     struct row_place place = row_place_tagged(j->g->place, right_tag);
     buffer_clear(&j->right);
-    if (!change_reader_is_at(&g->changes, right_tag)) {
+    struct row_wants wants = row_wants_for_walks(j->old_right);
+    if (!change_reader_is_at(&g->changes, right_tag) && !wants.takes_back) {
         return buffer_append(&j->right, j->old_right.data, j->old_right.size);
     }
-    int rc = row_writer_open(&j->writer, &place, j->old_right, wants_of(j->old_right), e);
+    int rc = row_writer_open(&j->writer, &place, j->old_right, wants, e);
     for (; rc == 0 && change_reader_is_at(&g->changes, right_tag);
          rc = rc == 0 ? group_step(g, e) : rc) {
         struct side_row row;
@@ -298,7 +290,7 @@ static int take_left(struct join *j, struct slice old, struct error *e)
     bool reads_all = j->changed.count > 0 || g->c->gives_all;
     int rc = row_cursor_open(&cursor, &place, old, (struct slice){"", 0}, e);
     int has_row = rc == 0 && reads_all ? row_cursor_next(&cursor, e) : 0;
-    int opened = row_writer_open(&j->writer, &place, old, wants_of(old), e);
+    int opened = row_writer_open(&j->writer, &place, old, row_wants_for_walks(old), e);
     rc = rc == 0 ? opened : rc;
     for (; rc == 0 && change_reader_is_at(&g->changes, left_tag);
          rc = rc == 0 ? group_step(g, e) : rc) {

@@ -103,6 +103,24 @@ int row_cursor_next(struct row_cursor *c, struct error *e)
 
 /* --- writing --- */
 
+/* A walk over the store costs as much as many KiB, so a small set is all in its head. A large one
+ * needs the walk anyway, and each change writes the head again, so that keeps one row. In between a
+ * set stays as it is. Its size is guessed by the first row, which is in every head. */
+struct row_wants row_wants_for_walks(struct slice set)
+{
+    struct row_wants wants = {.count = 1, .bytes = KIB};
+    struct row_head head;
+    struct row first;
+    if (!row_head_read(set, &head) || head.others == 0 || !row_head_next(&head, &first)) {
+        return wants;
+    }
+    size_t row_bytes = 2 * sizeof(uint32_t) + first.name.size + first.value.size;
+    uint64_t bytes = row_set_size(set) * row_bytes;
+    wants.bytes = bytes > 2 * KIB ? 1 : KIB;
+    wants.takes_back = bytes <= KIB;
+    return wants;
+}
+
 /* @param value  data NULL: remove the entry */
 static void write_entry(struct row_writer *w, struct slice name, struct slice value)
 {
@@ -165,7 +183,8 @@ static int place(struct row_writer *w, struct row row, struct error *e)
  * @return 1, 0, or an error */
 static int read_old(struct row_writer *w, struct error *e)
 {
-    bool is_wanted = w->old.head.count > 0 || lacks_rows(w) || (w->old.is_entry && has_room(w));
+    bool walks = w->old.is_entry || w->wants.takes_back;
+    bool is_wanted = w->old.head.count > 0 || lacks_rows(w) || (walks && has_room(w));
     int rc = w->has_old ? 1 : is_wanted ? row_cursor_next(&w->old, e) : 0;
     w->has_old = rc == 1;
     return rc;

@@ -85,7 +85,11 @@ struct row_wants {
         tie_size; /**< also those whose names begin with as many bytes of the last, and one more */
     size_t bytes; /**< it takes more rows while it is smaller than this; 0: 256 bytes */
     bool is_counted; /**< a name may be added many times. Its value is the count, a u64 */
+    bool takes_back; /**< while it has room, entries are read and moved into it */
 };
+
+/** Returns the head for a set that is often read whole, as the side of a join is. */
+struct row_wants row_wants_for_walks(struct slice set);
 
 /** Makes the next version of a set in one pass. All zero: ready to be opened. */
 struct row_writer {

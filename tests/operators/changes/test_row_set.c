@@ -106,19 +106,34 @@ static void assert_counts(const struct set_world *w)
                      head.others > 0);
 }
 
+static void open_world(struct set_world *w, uint64_t seed)
+{
+    *w = (struct set_world){.chance = {seed}, .task.store = store_create_memory()};
+    w->task.delta = &w->delta;
+    w->place = (struct row_place){STATE_OF(&w->task),
+                                  .group = key_item_at(AREA_GROUP, 0, (struct slice){" group", 6}),
+                                  .tag = {"t\n", 2}};
+    delta_init(&w->delta, w->task.store, 1, LIMIT_DELTA_BYTES);
+}
+
+static void close_world(struct set_world *w)
+{
+    buffer_deinit(&w->set);
+    row_writer_deinit(&w->writer);
+    delta_deinit(&w->delta);
+    store_close(w->task.store);
+}
+
 static void try_a_set(uint64_t seed)
 {
     static const uint32_t percents[] = {1, 10, 50, 90, 100};
-    struct set_world w = {.chance = {seed}, .task.store = store_create_memory()};
-    w.task.delta = &w.delta;
-    w.place = (struct row_place){STATE_OF(&w.task),
-                                 .group = key_item_at(AREA_GROUP, 0, (struct slice){" group", 6}),
-                                 .tag = {"t\n", 2}};
+    struct set_world w;
+    open_world(&w, seed);
     w.wants = (struct row_wants){.tie_size = seed % 3 == 1, .is_counted = seed % 3 == 2};
-    delta_init(&w.delta, w.task.store, 1, LIMIT_DELTA_BYTES);
     for (uint32_t epoch = 0; epoch < 30; epoch++) {
         w.wants.count = epoch % 10 == 0 ? 1 + chance_below(&w.chance, 30) : w.wants.count;
         w.wants.bytes = (size_t[]){0, 1, KIB}[chance_below(&w.chance, 3)];
+        w.wants.takes_back = chance_below(&w.chance, 2) == 0;
         uint32_t end = epoch % 2 == 0 ? NAMES : chance_below(&w.chance, NAMES);
         uint32_t changed = percents[chance_below(&w.chance, 5)];
         run_epoch(&w, end, changed, percents[chance_below(&w.chance, 5)]);
@@ -129,10 +144,7 @@ static void try_a_set(uint64_t seed)
     run_epoch(&w, NAMES, 100, 100);
     assert_int_equal(w.set.size, 0);
     assert_counts(&w);
-    buffer_deinit(&w.set);
-    row_writer_deinit(&w.writer);
-    delta_deinit(&w.delta);
-    store_close(w.task.store);
+    close_world(&w);
 }
 
 static void a_set_has_the_rows_of_a_plain_list(void **unused)
@@ -141,6 +153,31 @@ static void a_set_has_the_rows_of_a_plain_list(void **unused)
     for (uint64_t seed = 0; seed < rounds(60); seed++) {
         try_a_set(seed);
     }
+}
+
+/* Change the names below `end`, and then none. @return how many rows the head has then */
+static uint32_t head_after(struct set_world *w, uint32_t end, uint32_t removed)
+{
+    struct row_head head;
+    for (uint32_t changed = 100, i = 0; i < 2; i++, changed = 0) {
+        w->wants = row_wants_for_walks(buffer_slice(&w->set));
+        run_epoch(w, end, changed, removed);
+    }
+    assert_rows_from(w, 0);
+    assert_counts(w);
+    assert_true(row_head_read(buffer_slice(&w->set), &head));
+    return head.count;
+}
+
+static void a_set_that_is_walked_is_inline_whenever_it_is_small(void **unused)
+{
+    (void)unused;
+    struct set_world w;
+    open_world(&w, 0);
+    assert_int_equal(head_after(&w, 40, 0), 40);
+    assert_int_equal(head_after(&w, NAMES, 0), 1);
+    assert_int_equal(head_after(&w, NAMES - 40, 100), 40);
+    close_world(&w);
 }
 
 static void a_set_that_is_cut_is_damage(void **unused)
@@ -160,6 +197,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_set_has_the_rows_of_a_plain_list),
+        cmocka_unit_test(a_set_that_is_walked_is_inline_whenever_it_is_small),
         cmocka_unit_test(a_set_that_is_cut_is_damage),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
