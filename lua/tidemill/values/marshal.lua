@@ -43,6 +43,7 @@ end
 M.pack = direct("mill_marshal_pack", false)
 M.pack_kept = direct("mill_marshal_pack_kept", false)
 M.is_plain = direct("mill_marshal_is_plain", false)
+M.has_members = direct("mill_marshal_has_members", false)
 M.json = direct("mill_marshal_json", false)
 M.key = direct("mill_marshal_key", false)
 M.holes = direct("mill_marshal_holes", true)

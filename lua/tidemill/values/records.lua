@@ -49,11 +49,20 @@ local function check_fields(fields)
    return fields
 end
 
+--- A record that loses its last field stays an object.
 local function set_fields(result, fields)
+   local loses_field = false
    for name, value in pairs(fields) do
-      if value == marks.null then result[name] = nil else result[name] = copy(value) end
+      if value == marks.null then
+         result[name], loses_field = nil, loses_field or type(name) == "string"
+      else
+         result[name] = copy(value)
+      end
    end
    spelling.replace(result, fields)
+   if loses_field and getmetatable(result) == nil and marshal.has_members(result) == 0 then
+      marks.object(result)
+   end
 end
 
 --- A copy of a record with some fields set. A field that is set to mill.null is removed.

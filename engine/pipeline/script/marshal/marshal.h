@@ -119,6 +119,8 @@ GCtab *mill_marshal_aliases(lua_State *L, GCtab *context, const GCtab *t);
 /** A copy of a table and of the tables in it.
  * @param finds_views  whether cdata is left to Lua  @param depth  of the tables around it */
 GCtab *mill_marshal_copy(lua_State *L, GCtab *context, GCtab *t, size_t finds_views, size_t depth);
+/** @return whether a table, which may be partial, has any member */
+int32_t mill_marshal_has_members(lua_State *L, GCtab *context, const GCtab *t);
 /** @return whether the bytes are exactly one value of msgpack */
 int32_t mill_marshal_is_value(lua_State *L, GCtab *context, const char *bytes, size_t size);
 /** Set whether all large integers become wholes (values/wholes.lua). @return 0 */

@@ -205,3 +205,23 @@ GCtab *mill_marshal_all_members(lua_State *L, GCtab *context, GCtab *partial)
     }
     return result_of(&r.m, &v);
 }
+
+int32_t mill_marshal_has_members(lua_State *L, GCtab *context, const GCtab *t)
+{
+    (void)L;
+    bool has_rest = partial_has_rest(t);
+    for (uint32_t place = has_rest; place < marshal_places(t); place++) {
+        TValue name;
+        if (!tvisnil(marshal_member(t, place, &name))) {
+            return 1;
+        }
+    }
+    for (uint32_t at = has_rest ? partial_begin(context, t).next : 0; at != 0;) {
+        const struct json_part *p = json_part_at(partial_outlines(context), at);
+        if (p->mark % 2 == 0) {
+            return 1;
+        }
+        at = p->next;
+    }
+    return 0;
+}
