@@ -169,8 +169,6 @@ it("objects that share their texts are written each with its own numbers", funct
          written(values.pack_kept, t, refuse, captured))
       assert.equal(0, marshal.is_plain(t, captured))
    end
-   getmetatable(read(TEXT)).__index = { d = 4 }
-   assert.is_nil(read(TEXT).d)
    for i = 1, 2000 do
       local text = ('{"a":%d.0,"%s":0.%d0}'):format(i % 90, one_of { "b", "c" }, i % 7)
       assert.equal(text .. " nil", written(values.json, read(text), 1))

@@ -49,15 +49,14 @@ static TValue *place_in_cache(GCtab *context, const struct new_texts *texts)
     return arrayslot(context, MARSHAL_METAS + (uint32_t)(mix >> (64 - MARSHAL_META_BITS)));
 }
 
-/* A metatable to which a script has added something is not shared any further. */
 static bool is_meta_of(const GCtab *meta, const struct new_texts *texts)
 {
-    bool is_so = meta->hmask == 0 && meta->asize == TEXTS_CHECKED + texts->count * CHECKED_SLOTS;
+    bool is_so = meta->asize == TEXTS_CHECKED + texts->count * CHECKED_SLOTS;
     for (uint32_t i = 0; i < texts->count && is_so; i++) {
         const TValue *checked = arrayslot(meta, TEXTS_CHECKED + i * CHECKED_SLOTS);
-        const TValue *text = &checked[CHECKED_TEXT];
-        is_so = checked[CHECKED_NAME].u64 == texts->few[i].name.u64 && tvisstr(text) &&
-                slice_equal((struct slice){strVdata(text), strV(text)->len}, texts->few[i].text);
+        const GCstr *text = strV(&checked[CHECKED_TEXT]);
+        is_so = checked[CHECKED_NAME].u64 == texts->few[i].name.u64 &&
+                slice_equal((struct slice){strdata(text), text->len}, texts->few[i].text);
     }
     return is_so;
 }

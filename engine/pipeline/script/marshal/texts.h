@@ -42,9 +42,7 @@ static inline bool texts_are_checked(GCtab *t, const GCtab *meta)
     bool is_so = meta->asize > TEXTS_CHECKED;
     for (uint32_t at = TEXTS_CHECKED; at < meta->asize && is_so; at += CHECKED_SLOTS) {
         const TValue *checked = arrayslot(meta, at);
-        bool is_whole = at + CHECKED_SLOTS <= meta->asize && tvisstr(&checked[CHECKED_NAME]) &&
-                        tvisstr(&checked[CHECKED_TEXT]);
-        const TValue *v = is_whole ? lj_tab_getstr(t, strV(&checked[CHECKED_NAME])) : NULL;
+        const TValue *v = lj_tab_getstr(t, strV(&checked[CHECKED_NAME]));
         is_so = v != NULL && tvisnumber(v) && v->u64 == checked[CHECKED_NUMBER].u64;
     }
     return is_so;
