@@ -223,7 +223,7 @@ int store_get_many(struct store *s, struct store_lookup *l, struct error *e)
     WORKING_ON(WORK_STORE);
     check(l->count <= STORE_LOOKUP_MAX);
     for (uint32_t i = 1; i < l->count; i++) {
-        dcheck(slice_compare(l->keys[i - 1], l->keys[i]) <= 0);
+        check(slice_compare(l->keys[i - 1], l->keys[i]) <= 0);
     }
     return l->count == 0 ? 0 : read_of(s)->ops->get_many(read_of(s), l, e);
 }

@@ -151,6 +151,7 @@ rocksdb_options_t *store_state_in_tiers(rocksdb_options_t *state)
     rocksdb_options_set_level_compaction_dynamic_level_bytes(state, 0);
     rocksdb_options_set_target_file_size_base(state, TIER_FILE_BYTES);
     rocksdb_options_set_target_file_size_multiplier(state, 1);
+    /* Other runs are compressed as the levels are: all but those that stay in level 0. */
     rocksdb_options_set_bottommost_compression(state, rocksdb_lz4_compression);
     return with_option(state, TIER_MERGE_ALL_DAILY);
 }

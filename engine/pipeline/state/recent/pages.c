@@ -608,7 +608,8 @@ size_t pages_merge(struct pages **p, const struct pages_merge *m)
     uint32_t count = m->changes->count;
     OWNED bool *is_kept = memory_alloc(count * sizeof *is_kept);
     for (uint32_t i = 0; i < count; i++) {
-        is_kept[i] = !changes[i].is_removal || m->hides(m->context, sorted_change_key(&changes[i]));
+        is_kept[i] = !changes[i].is_removal || m->hides == NULL ||
+                     m->hides(m->context, sorted_change_key(&changes[i]));
     }
     check(m->threads > 0 && m->threads <= PAGES_THREADS_MAX);
     OWNED struct merging *all = memory_zero(m->threads, sizeof *all);

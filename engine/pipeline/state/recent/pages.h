@@ -41,7 +41,7 @@ typedef bool (*pages_hides_fn)(void *context, struct slice key);
 
 struct pages_merge {
     const struct sorted_changes *changes;
-    pages_hides_fn hides; /**< is called only by the caller's thread */
+    pages_hides_fn hides; /**< is called only by the caller's thread. NULL: always true */
     void *context;
     uint32_t threads; /**< so many may merge a range of the pages each, with the caller's */
 };

@@ -212,13 +212,6 @@ bool recent_tables_may_have(struct rocksdb_store *s, struct slice key)
     return !group_ends_is_beyond(ends, key);
 }
 
-static bool hides_always(void *context, struct slice key)
-{
-    (void)context;
-    (void)key;
-    return true;
-}
-
 void recent_keep_note(struct recent *r, struct slice key, struct slice value, uint64_t write_count)
 {
     if (key.size > NOTE_KEY_BYTES_MAX) {
@@ -235,7 +228,7 @@ void recent_keep_note(struct recent *r, struct slice key, struct slice value, ui
                                  .key_size = (uint32_t)key.size & INT32_MAX,
                                  .is_removal = value.data == NULL,
                                  .value_size = (uint32_t)value.size};
-    struct pages_merge m = {&(struct sorted_changes){&note, 1}, hides_always, NULL, 1};
+    struct pages_merge m = {.changes = &(struct sorted_changes){&note, 1}, .threads = 1};
     (void)pages_merge(&r->notes, &m);
 }
 
