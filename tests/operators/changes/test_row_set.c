@@ -13,6 +13,7 @@ struct set_world {
     struct chance chance;
     struct delta delta;
     struct stage_task task;
+    struct state_place at;
     struct row_place place;
     struct row_writer writer;
     struct row_wants wants;
@@ -110,9 +111,10 @@ static void open_world(struct set_world *w, uint64_t seed)
 {
     *w = (struct set_world){.chance = {seed}, .task.store = store_create_memory()};
     w->task.delta = &w->delta;
-    w->place = (struct row_place){STATE_OF(&w->task),
-                                  .group = key_item_at(AREA_GROUP, 0, (struct slice){" group", 6}),
-                                  .tag = {"t\n", 2}};
+    w->at = *STATE_OF(&w->task);
+    w->place =
+        (struct row_place){&w->at, .group = key_item_at(AREA_GROUP, 0, (struct slice){" group", 6}),
+                           .tag = {"t\n", 2}};
     delta_init(&w->delta, w->task.store, 1, LIMIT_DELTA_BYTES);
 }
 
