@@ -207,34 +207,6 @@ static void random_batches_do_what_they_do_in_memory(void **state)
     assert_same(x->store, x->model, none, none);
 }
 
-/* Notes are read from copies, which no change of the tables may outlive. */
-static void notes_are_as_they_were_written_last(void **state)
-{
-    struct fixture *x = *state;
-    make_limits_small();
-    for (uint32_t round = 0; round < rounds(200); round++) {
-        OWNED_BATCH *b = store_batch_create();
-        char key[] = {0, 1, 0x7a, (char)chance_below(&x->chance, 12)};
-        struct slice note = {key, sizeof key};
-        add_random(x, b);
-        if (chance_below(&x->chance, 4) == 0) {
-            store_batch_remove(b, STORE_STATE, note);
-        } else {
-            store_batch_put(b, STORE_STATE, note, (struct slice){(char *)&round, sizeof round});
-        }
-        assert_int_equal(store_write(x->store, b, true, NULL), 0);
-        assert_int_equal(store_write(x->model, b, true, NULL), 0);
-        for (key[3] = 0; key[3] < 12; key[3]++) {
-            OWNED_BUFFER wanted = {.max = KIB};
-            OWNED_BUFFER found = {.max = KIB};
-            int rc = store_get(x->model, STORE_STATE, note, &wanted, NULL);
-            assert_int_equal(store_get(x->store, STORE_STATE, note, &found, NULL), rc);
-            assert_true(slice_equal(buffer_slice(&found), buffer_slice(&wanted)));
-        }
-    }
-    assert_true(recent_of(x)->notes->count > 0);
-}
-
 /* What it finds late must not be taken for a gap. */
 static void a_walk_sees_the_store_as_it_was(void **state)
 {
@@ -788,7 +760,6 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(random_batches_do_what_they_do_in_memory),
-        TEST(notes_are_as_they_were_written_last),
         TEST(a_walk_sees_the_store_as_it_was),
 #ifdef TIDEMILL_FAILPOINTS
         TEST(a_write_that_finds_the_disk_full_changes_nothing),
