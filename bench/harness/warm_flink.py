@@ -53,6 +53,12 @@ class WarmFlink:
         self.close()
         return None
 
+    def _cause(self) -> str:
+        """The innermost exception. The next job's JVM replaces the file."""
+        lines = self.errors.read_text(errors="replace").splitlines()
+        causes = [line for line in lines if line.startswith(("Exception in thread", "Caused by: "))]
+        return causes[-1] if causes else f"see {self.errors}"
+
     def run(self) -> Result:
         """Run the next job. @return what was measured"""
         shutil.rmtree(self.output, ignore_errors=True)
@@ -62,7 +68,7 @@ class WarmFlink:
         cpu_s = self._ask()
         self.process.send_signal(signal.SIGSTOP)
         if cpu_s is None:
-            return {"note": f"Flink did not finish its job: see {self.errors}"}
+            return {"note": f"Flink did not finish its job: {self._cause()}"}
         compilers_s = round(self._compilers_s() - compilers_before_s, 2)
         return {"load_before": load, "wall_s": round(time.monotonic() - begin, 2), "cpu_s": cpu_s,
                 "compilers_cpu_s": compilers_s, COMPILERS.key: round(compilers_s / cpu_s, 3),
