@@ -73,7 +73,7 @@ class YsbPeers(Workload):
     def run(self, variant: str) -> Result:
         folder = scratch(self.name)
         if variant not in ENGINES:
-            command = ysb.command_of(self.build.tidemill, folder, self.events, engines.THREADS)
+            command = ysb.command_of(self.build, folder, self.events, engines.THREADS)
             return ysb.count_events(self.measure, self.events, command, folder / "out")
         machine.warm(self.events.files())
         result = run(self.measure, folder, self.commands[variant])

@@ -51,7 +51,7 @@ class Build:
 
     tidemill: Path
     is_given: bool = False  # by --program: then it is not made here
-    scripts: Path = ROOT / "scripts"  # where `rules` finds its examples
+    scripts: Path = ROOT / "scripts"  # where the workloads find their examples
 
     def make(self):
         if not self.is_given:

@@ -116,7 +116,7 @@ class WordCount(Workload):
             command = [self.by_hand, workers, self.text.folder, out]
         else:
             out = folder / "out"
-            script = USER_SCRIPT if kind == "user" else NATIVE_SCRIPT
+            script = self.build.scripts / USER_SCRIPT.name if kind == "user" else NATIVE_SCRIPT
             command = tidemill(self.build.tidemill, folder, script, self.text,
                                ["--option", f"workers={workers}"])
         return count_words(self.measure, self.text, command, out)

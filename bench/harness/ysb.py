@@ -7,13 +7,12 @@ import json
 from collections import Counter
 
 from . import machine
-from .places import DATA, EVENT_FILES, ROOT
+from .places import DATA, EVENT_FILES
 from .programs import call, run, say, scratch
 from .report import Measure, quantile, ratios
 from .words import Folder, parts, replace_whole
 from .workloads import MEMORY, Workload
 
-SCRIPT = ROOT / "scripts" / "ads.lua"
 WINDOW_MS = 10_000
 RATE = Measure("events_per_s", "M events/s", scale=1e-6, in_full=True, ratio=True)
 CPU = Measure("cpu_s_per_m", "CPU s/M events", digits=3, in_full=True, ratio=True)
@@ -97,11 +96,11 @@ def add_rates(result, count):
         result["cpu_s_per_m"] = round(result["cpu_s"] / count * 1e6, 5)
 
 
-def command_of(program, folder, events, workers):
-    return [program, "run", "--once", "--quiet", "--cut", "time", "--data", folder / "data",
+def command_of(build, folder, events, workers):
+    return [build.tidemill, "run", "--once", "--quiet", "--cut", "time", "--data", folder / "data",
             "--set", f"input={events.folder}", "--set", f"ads={events.ads}",
             "--set", f"output={folder / 'out'}", "--option", "batch=1s",
-            "--option", f"workers={workers}", SCRIPT]
+            "--option", f"workers={workers}", build.scripts / "ads.lua"]
 
 
 def count_events(measure, events, command, out):
@@ -135,7 +134,7 @@ class Ysb(Workload):
             command = [self.by_hand, workers, self.events.folder, self.events.ads, out]
         else:
             out = folder / "out"
-            command = command_of(self.build.tidemill, folder, self.events, workers)
+            command = command_of(self.build, folder, self.events, workers)
         return count_events(self.measure, self.events, command, out)
 
     def notes(self, records):
