@@ -76,5 +76,5 @@ static void notes_are_as_they_were_written_last(void **state)
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(notes_are_as_they_were_written_last)};
-    return cmocka_run_group_tests_name("state/recent/notes", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("state/store_read", tests, NULL, NULL);
 }
