@@ -26,7 +26,7 @@
 
 #define IS_REMOVAL 0x80000000u
 
-#define LINE_BYTES  64
+#define LINE_BYTES  ((size_t)64)
 #define PAGES_AHEAD 3  /* a merge prefetches the pages of so many changes */
 #define KEYS_AHEAD  16 /* a lookup takes each step for so many keys, whose waits then overlap */
 
@@ -514,6 +514,16 @@ static bool has_few(const struct pages *p, uint32_t page, const struct sorted_ch
     return has_begun(p, page + 1, key, prefix_of(key));
 }
 
+/* @param ahead  the last page that was prefetched  @return the last one now */
+static uint32_t prefetch_pages_after(const struct pages *p, uint32_t page, uint32_t ahead)
+{
+    ahead = ahead > page ? ahead : page;
+    while (ahead < page + PAGES_AHEAD && ahead + 1 < p->count) {
+        prefetch(p->items[++ahead].page, (size_t)2 * PAGE_BYTES);
+    }
+    return ahead;
+}
+
 static void merge_range(struct merging *m)
 {
     struct pages *old = &m->old;
@@ -523,14 +533,11 @@ static void merge_range(struct merging *m)
     uint32_t done = 0;
     for (uint32_t page = 0, ahead = 0, moves = 0; c < end && done < old->count;) {
         if (is_dense) {
-            ahead = ahead > page ? ahead : page;
-            while (ahead < page + PAGES_AHEAD && ahead + 1 < old->count) {
-                prefetch(old->items[++ahead].page, 2 * PAGE_BYTES);
-            }
+            ahead = prefetch_pages_after(old, page, ahead);
         } else if (end - c > PAGES_AHEAD) { /* pages before `done` may be freed, and are not read */
             uint32_t before = ahead > page ? ahead : page;
             ahead = page_of_key(old, before, sorted_change_key(c + PAGES_AHEAD));
-            prefetch(old->items[ahead].page, ahead != before ? 2 * PAGE_BYTES : 0);
+            prefetch(old->items[ahead].page, ahead != before ? (size_t)2 * PAGE_BYTES : 0);
         }
         uint32_t found = page_of_key(old, page, sorted_change_key(c));
         moves = found == page ? moves : 0;
