@@ -27,6 +27,10 @@ static void add_changes(struct store_batch *b, struct chance *c, uint32_t round)
     chance_bytes(c, value, sizeof value);
     store_batch_put(b, STORE_STATE, time_key_write((struct time_key){0x00010005, round}, key),
                     (struct slice){value, chance_below(c, sizeof value)});
+    if (chance_below(c, 40) == 0) {
+        store_batch_remove_range(b, STORE_STATE, (struct slice){"\0\1", 2},
+                                 (struct slice){"\0\2", 2});
+    }
     struct slice note = note_of(chance_below(c, NOTES), key);
     if (chance_below(c, 4) == 0) {
         store_batch_remove(b, STORE_STATE, note);
