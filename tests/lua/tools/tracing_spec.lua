@@ -9,8 +9,9 @@ local function run_often(text, name, ...)
    for _ = 1, 3 do f(...) end
 end
 
---- What is reported of segments that run while it is watched. The runner of the specs is traced
---- like all else: what LuaJIT gives up in it is left out.
+--- What is reported of segments that run while it is watched. This file and its runner are traced
+--- like all else, even while cold, since code shares hot counters by its address. What LuaJIT gives
+--- up in them is left out.
 local function report(plan, run)
    half.compile_afresh(function()
       tracing.start {
@@ -19,7 +20,8 @@ local function report(plan, run)
       }
       run()
    end)
-   return (tracing.report():gsub("gave up at [^\n]*busted[^\n]*\n", ""))
+   return (tracing.report():gsub("gave up at [^\n]*busted[^\n]*\n", "")
+      :gsub("gave up at [^\n:]*tracing_spec%.lua:[^\n]*\n", ""))
 end
 
 local function segments(...)
@@ -49,6 +51,12 @@ describe("a segment", function()
          assert.equal("segment 1: compiled (1 traces)\n",
             report({ segments = segments(false) }, function() run_often(SUM, "=segment1") end))
       end
+   end)
+
+   it("is all that is reported, even if this spec's own loop gets hot", function()
+      assert.equal("segment 1: runs in C\n", report({ segments = segments(true) }, function()
+         for _ = 1, 40 do run_often("return", "=other", 1) end
+      end))
    end)
 
    it("that ran too little, or not at all, is not", function()
