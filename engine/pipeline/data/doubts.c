@@ -1,7 +1,6 @@
 #include "pipeline/data/doubts.h"
 
 #include <stdarg.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -20,8 +19,6 @@ static struct {
     uint64_t topics[DOUBTS_MAX];
     char *texts[DOUBTS_MAX];
 } doubts = {.lock = PTHREAD_MUTEX_INITIALIZER};
-
-static atomic_bool has_noted_emptied;
 
 static void keep(uint64_t topic, const char *text)
 {
@@ -46,15 +43,6 @@ void doubts_note(const char *topic, const char *format, ...)
     va_end(args);
     keep(hash_bytes(topic, strlen(topic)), text);
     log_warn_once(topic, "%s", text);
-}
-
-void doubts_note_emptied(void)
-{
-    if (atomic_load(&has_noted_emptied) || atomic_exchange(&has_noted_emptied, true)) {
-        return;
-    }
-    doubts_note("emptied", "a table whose named fields are all nil is written as []; for {}, write "
-                           "next(t) and t or mill.object(), and for [], next(t) and t or {}");
 }
 
 /* --- doubts that wait --- */
@@ -133,7 +121,6 @@ void doubts_forget_suspected(void)
     }
     suspicions.next = 0;
     suspicions.are_dismissed = false;
-    atomic_store(&has_noted_emptied, false);
 }
 
 void doubts_note_suspected(void)

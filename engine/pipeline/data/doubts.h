@@ -14,9 +14,6 @@
 
 /** As log_warn_once. */
 void doubts_note(const char *topic, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/** Notes that an object without members is written as []. Only the first call takes a lock, and
- * the first after doubts_forget_suspected. */
-void doubts_note_emptied(void);
 /** Records a warning that a later value, in any thread, may cancel. The warning waits for
  * doubts_note_suspected, unless `is_due`. A later text replaces the earlier text. */
 void doubts_suspect(const char *topic, const char *text, bool is_due);

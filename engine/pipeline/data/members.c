@@ -6,7 +6,6 @@
 #include "base/buffer.h"
 #include "base/ffi.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/json/json_read.h"
 
@@ -124,13 +123,10 @@ bool mill_members_json(const struct mill_members *m, uint32_t row, struct buffer
             return false;
         }
     }
-    if (b->size > begin) {
-        mill_json_raw(b, "}", 1);
-    } else if (m->is_object != 0) {
-        json_add_text(b, "{}");
+    if (b->size == begin) {
+        json_add_text(b, m->is_object != 0 ? "{}" : "[]");
     } else {
-        json_add_text(b, "[]");
-        doubts_note_emptied();
+        mill_json_raw(b, "}", 1);
     }
     return true;
 }

@@ -7,7 +7,6 @@
 #include "base/limits.h"
 #include "base/profile/activity.h"
 #include "pipeline/data/decimal.h"
-#include "pipeline/data/doubts.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/script/marshal/partial.h"
 #include "pipeline/script/marshal/sorted_members.h"
@@ -641,27 +640,11 @@ static void json_partial(struct writer *w, GCtab *t, struct spelling texts, size
             json_member(w, texts.of, name, v, depth + 1);
         }
     }
-    if (sign != '{') {
-        add_byte(w->b, '}');
-    } else if (texts.is_object) {
-        mill_json_raw(w->b, "{}", 2);
+    if (sign == '{') {
+        mill_json_raw(w->b, texts.is_object ? "{}" : "[]", 2);
     } else {
-        mill_json_raw(w->b, "[]", 2);
-        doubts_note_emptied();
+        add_byte(w->b, '}');
     }
-}
-
-/* Whether an empty table seems to be meant as an object. LuaJIT leaves a name in its node when the
- * value becomes nil. No row may depend on that: a new key can take the node, a state does not keep
- * it, and `list.name = nil` makes one. */
-static bool had_names(const GCtab *t)
-{
-    for (uint32_t i = 0; i <= t->hmask && t->asize == 0; i++) {
-        if (tvisstr(&noderef(t->node)[i].key)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static void json_table(struct writer *w, GCtab *t, size_t depth)
@@ -689,9 +672,6 @@ static void json_table(struct writer *w, GCtab *t, size_t depth)
     if (length < 0) {
         json_object(w, t, texts.of, depth);
         return;
-    }
-    if (length == 0 && had_names(t)) {
-        doubts_note_emptied();
     }
     add_byte(w->b, '[');
     for (int32_t i = 1; i <= length && !w->has_stopped; i++) {
