@@ -58,7 +58,7 @@ struct mill_member {
 struct mill_members {
     struct mill_member *list;
     uint32_t count;
-    uint16_t is_object;  /* without any value it is {}, else [], as of a table without members */
+    uint16_t is_object;  /* without any value it is {}; else Lua writes [] then, and warns */
     uint16_t is_copying; /* objects in fields are written anew, not as they came */
     uint32_t nulls;      /* enum mill_nulls, for members that are picked */
 };

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/ffi.h"
 #include "base/hash.h"
 #include "base/lock.h"
 #include "base/log.h"

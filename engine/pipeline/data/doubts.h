@@ -17,10 +17,6 @@ void doubts_note(const char *topic, const char *format, ...) __attribute__((form
 /** Records a warning that a later value, in any thread, may cancel. The warning waits for
  * doubts_note_suspected, unless `is_due`. A later text replaces the earlier text. */
 void doubts_suspect(const char *topic, const char *text, bool is_due);
-#pragma GCC visibility push(default)
-/** doubts_suspect for a warning that is due. api/doubts.lua declares this function too. */
-void mill_doubt(const char *topic, const char *text);
-#pragma GCC visibility pop
 /** Cancels the pending warning for this topic, and ignores later ones. */
 void doubts_dismiss(const char *topic);
 /** Like doubts_dismiss, for all topics: the few records of a test prove nothing. */

@@ -124,10 +124,10 @@ bool mill_members_json(const struct mill_members *m, uint32_t row, struct buffer
         }
     }
     if (b->size == begin) {
-        json_add_text(b, m->is_object != 0 ? "{}" : "[]");
-    } else {
-        mill_json_raw(b, "}", 1);
+        json_add_text(b, "{}");
+        return m->is_object != 0;
     }
+    mill_json_raw(b, "}", 1);
     return true;
 }
 
@@ -139,8 +139,7 @@ bool mill_members_pack(const struct mill_members *m, uint32_t row, struct buffer
         count += value->kind != MILL_EMPTY || needs_text(m, &m->list[i], value);
     }
     if (count == 0 && m->is_object == 0) {
-        mill_pack_array(b, 0);
-        return true;
+        return false;
     }
     mill_pack_map(b, count);
     for (uint32_t i = 0; i < m->count; i++) {

@@ -3,8 +3,6 @@
 --- (engine/pipeline/data/doubts.h).
 local abi = require "tidemill.abi"
 
-abi.ffi.cdef "void mill_doubt(const char *topic, const char *text);"
-
 local M = {}
 
 ---@param topic string only its first warning is given

@@ -112,7 +112,8 @@ local function make_with(names)
          return
       end
       C.mill_buffer_clear(set)
-      if marshal.pack(set, fields, 1) ~= 0 or not pack_record(own, e)
+      local is_packed = marshal.pack(set, fields, 1) == 0 or marshal.has_members(fields) == 0
+      if not is_packed or not pack_record(own, e)
          or not C.mill_packed_with(result, own, set)
          or names and not C.mill_packed_key(key_buffer, result, names, #names) then
          return

@@ -158,7 +158,7 @@ function M.make_seal(linker, stage)
             local v = boxed[q]
             boxed[q] = nil
             C.mill_buffer_clear(value)
-            pack(value, v, refuse)
+            pack(value, v, refuse, nil, true)
             if C.mill_table_pack(pointer, q, value) ~= 0 then
                error("the value is larger than 16 MiB", 0)
             end

@@ -15,7 +15,8 @@ local type, error, rawequal, rawget, rawset = type, error, rawequal, rawget, raw
 
 local M = {}
 
-M.CHANGES, M.HAS_HOLES, M.DROPS_TEXTS, M.HAS_ALIAS = 1, 2, 4, 8 -- bits of a writer's result
+-- Bits of a writer's result.
+M.CHANGES, M.HAS_HOLES, M.DROPS_TEXTS, M.HAS_ALIAS, M.HAS_EMPTIED = 1, 2, 4, 8, 16
 
 local TAKE, FAIL, TEXTS, RECORDS, SAY = 0, 1, 2, 3, 4 -- enum marshal_request
 local NULLS_DROPPED, NULLS_SHOWN = 0, 3

@@ -177,6 +177,16 @@ function M.json.encode(v)
    return take_text()
 end
 
+--- Like M.json.encode, for a text that only the engine reads again.
+---@param v any
+---@return string
+function M.encode_kept(v)
+   C.mill_buffer_clear(buffer)
+   values.json_kept(buffer, v)
+   C.mill_json_end(buffer)
+   return take_text()
+end
+
 --- The value of a JSON text; null is mill.null.
 function M.json.decode(text)
    check_text("json", text)

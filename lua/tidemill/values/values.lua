@@ -21,7 +21,7 @@ local is_view, text_of = views.is_view, views.text_of
 local pack_table, write_json, key_table = marshal.pack, marshal.json, marshal.key
 local encoded_whole, encoded_text, encoded_part = encoded.whole, encoded.text, encoded.part
 local CHANGES, HAS_HOLES, DROPS_TEXTS = marshal.CHANGES, marshal.HAS_HOLES, marshal.DROPS_TEXTS
-local pack_kept, HAS_ALIAS = marshal.pack_kept, marshal.HAS_ALIAS
+local pack_kept, HAS_ALIAS, HAS_EMPTIED = marshal.pack_kept, marshal.HAS_ALIAS, marshal.HAS_EMPTIED
 local band = bit.band
 
 local M = {}
@@ -67,17 +67,39 @@ local function sorted_names(t)
    return names
 end
 
---- The path to the first view in a table: ".user", "[3].name".
-local function path_to_view(t, depth)
+--- The path to the first wanted value in a table: ".user", "[3].name".
+local function path_to(is_wanted, t, depth)
    if depth > DEPTH_MAX then return nil end
    for _, k in ipairs(sorted_names(t)) do
-      if is_view(k) then return "[view]" end
+      if is_wanted(k) then return "[view]" end
       local here = type(k) == "string" and k:match("^[%a_][%w_]*$") and "." .. k
          or ("[%s]"):format(type(k) == "string" and ("%q"):format(k) or tostring(k))
-      if is_view(t[k]) then return here end
-      local below = type(t[k]) == "table" and path_to_view(t[k], depth + 1)
+      if is_wanted(t[k]) then return here end
+      local below = type(t[k]) == "table" and path_to(is_wanted, t[k], depth + 1)
       if below then return here .. below end
    end
+end
+
+local has_warned_of_emptied = false
+
+--- Warn of a table that had named fields, and is written as an empty list.
+---@param whole table it, or a table that has it
+local function warn_of_emptied(whole)
+   has_warned_of_emptied = true
+   local scratch = abi.new_buffer(16)
+   local path = path_to(function(v)
+      C.mill_buffer_clear(scratch)
+      return type(v) == "table" and marshal.has_members(v) == 0
+         and band(write_json(scratch, v, 1), HAS_EMPTIED) ~= 0
+   end, whole, 1)
+   C.mill_doubt("emptied", ("all named fields of %s are nil, so it is written as []; for {}, write "
+      .. "next(t) and t or mill.object(), and for [], next(t) and t or {}")
+      :format(path and "the table in " .. path:gsub("^%.", "") or "a table"))
+end
+
+local function check_emptied(b, t, result)
+   if band(result, HAS_EMPTIED) == 0 or has_warned_of_emptied then return end
+   if not C.mill_buffer_failed(b) then warn_of_emptied(t) end
 end
 
 --- Write the values that C has left out of a table, and put their bytes in place.
@@ -91,6 +113,12 @@ local function fill_holes(b, write, refuse, whole)
    end
    marshal.fill(b, holes, size)
    return is_any
+end
+
+--- Do what the result of a writer in C asks for.
+local function finish(b, t, result, write, refuse, whole)
+   if band(result, HAS_HOLES) ~= 0 then fill_holes(b, write, refuse, whole) end
+   check_emptied(b, t, result)
 end
 
 --- Append a value that is bytes already, or raise the error for one that cannot be written.
@@ -107,7 +135,7 @@ end
 local pack
 
 local function refuse_view(refuse, whole)
-   refuse((path_to_view(whole, 1) or "it"):gsub("^%.", ""))
+   refuse((path_to(is_view, whole, 1) or "it"):gsub("^%.", ""))
 end
 
 local function pack_hole(b, v, depth, refuse, whole)
@@ -153,7 +181,8 @@ end
 function pack(b, v, depth, refuse, whole)
    local t = type(v)
    if t == "table" then
-      if pack_table(b, v, depth) ~= 0 then fill_holes(b, pack_hole, refuse, whole) end
+      local result = pack_table(b, v, depth)
+      if result ~= 0 then finish(b, v, result, pack_hole, refuse, whole) end
    elseif t == "string" then
       C.mill_pack_string(b, v, #v)
    elseif t == "number" then
@@ -193,15 +222,17 @@ function M.watch_aliases(f) on_alias = f end
 ---@param refuse function called with the path to the first view ("[3].user"); raises an error
 ---@param tables table? the tables that a function captured, if the value is the function's state.
 ---   Then equal tables of many members may give different bytes, which is faster
+---@param is_result boolean? the value goes on to later steps, so an emptied object is in doubt
 ---@return boolean|string with `tables`: whether the value would behave differently when it is read
 ---   back; "texts" if it would only lack texts of numbers
-function M.pack_kept(b, v, refuse, tables)
+function M.pack_kept(b, v, refuse, tables, is_result)
    local changes
    if type(v) == "table" then
       local result = pack_kept(b, v, tables)
       if result == 0 then return false end
       changes = band(result, HAS_HOLES) ~= 0 and fill_holes(b, pack_hole, refuse, v)
          or band(result, CHANGES) ~= 0 or band(result, DROPS_TEXTS) ~= 0 and "texts"
+      if is_result then check_emptied(b, v, result) end
       if on_alias and band(result, HAS_ALIAS) ~= 0 then on_alias(v) end
    else
       changes = pack(b, v, 1, refuse, v)
@@ -221,7 +252,8 @@ local function json_hole(b, v, depth)
 end
 
 local function json_table(b, t, depth)
-   if write_json(b, t, depth) ~= 0 then fill_holes(b, json_hole) end
+   local result = write_json(b, t, depth)
+   if result ~= 0 then finish(b, t, result, json_hole) end
 end
 
 local function json_exact(b, v)
@@ -263,6 +295,12 @@ function json(b, v, depth)
    end
 end
 M.json = json
+
+--- Like M.json, for a value that only the engine reads again. To it, [] and {} are the same.
+function M.json_kept(b, v)
+   if type(v) ~= "table" then return json(b, v, 1) end
+   if band(write_json(b, v, 1), HAS_HOLES) ~= 0 then fill_holes(b, json_hole) end
+end
 
 local TOO_LONG = "the key is longer than 64 KiB"
 

@@ -65,8 +65,9 @@ enum marshal_request {
 /** Bits of a writer's result. */
 #define MARSHAL_CHANGES     1 /* the value would behave differently when it is read back */
 #define MARSHAL_HAS_HOLES   2
-#define MARSHAL_DROPS_TEXTS 4 /* it would be read back without some texts of numbers */
-#define MARSHAL_HAS_ALIAS   8 /* it has one table in two places */
+#define MARSHAL_DROPS_TEXTS 4  /* it would be read back without some texts of numbers */
+#define MARSHAL_HAS_ALIAS   8  /* it has one table in two places */
+#define MARSHAL_HAS_EMPTIED 16 /* it has an empty list that seems to be meant as an object */
 
 #pragma GCC visibility push(default)
 /* Writers append a table. A hole is {value, offset, depth}, with depth 0 for a member's name: cdata

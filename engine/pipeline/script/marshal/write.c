@@ -343,6 +343,7 @@ static void pack_partial(struct writer *w, GCtab *t, struct spelling texts, size
     for (uint32_t i = 0; i < walk.count; i++) {
         count += named_value(w, t, texts.of, shape_name(walk.shape, i)) != NULL;
     }
+    w->has_emptied |= count == 0 && !texts.is_object;
     pack_head(w->b, count > 0 || texts.is_object, count);
     while (!w->has_stopped) {
         for (const struct json_part *p; (p = partial_next_part(&walk)) != NULL;) {
@@ -397,6 +398,7 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
         pack_object(w, t, texts.of, depth);
         return;
     }
+    w->has_emptied |= length == 0 && had_names(t);
     pack_head(w->b, false, (uint32_t)length);
     for (int32_t i = 1; i <= length && !w->has_stopped; i++) {
         const TValue *v = lj_tab_getint(t, i);
@@ -529,6 +531,7 @@ int32_t mill_marshal_pack_kept(lua_State *L, GCtab *context, struct buffer *b, G
     w.met = marshal_buffer(context, MARSHAL_SECOND);
     pack_table(&w, t, 1);
     int32_t twice = !b->failed && has_table_twice(&w) ? MARSHAL_CHANGES | MARSHAL_HAS_ALIAS : 0;
+    w.has_emptied &= captured == NULL; /* a state's set is often emptied, and no output sees it */
     marshal_trim(w.met);
     marshal_trim(w.members);
     return finish(&w) | twice;
@@ -642,6 +645,7 @@ static void json_partial(struct writer *w, GCtab *t, struct spelling texts, size
     }
     if (sign == '{') {
         mill_json_raw(w->b, texts.is_object ? "{}" : "[]", 2);
+        w->has_emptied |= !texts.is_object;
     } else {
         add_byte(w->b, '}');
     }
@@ -673,6 +677,7 @@ static void json_table(struct writer *w, GCtab *t, size_t depth)
         json_object(w, t, texts.of, depth);
         return;
     }
+    w->has_emptied |= length == 0 && had_names(t);
     add_byte(w->b, '[');
     for (int32_t i = 1; i <= length && !w->has_stopped; i++) {
         TValue name;

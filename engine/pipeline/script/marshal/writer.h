@@ -18,6 +18,7 @@ struct writer {
     int32_t hole_values;
     bool changes;
     bool drops_texts;
+    bool has_emptied;
     bool has_stopped;
 };
 
@@ -91,6 +92,19 @@ static inline int32_t length_of(const GCtab *t, bool is_object)
     return has_zero || has_gap || (count == 0 && is_object) ? -1 : (int32_t)count;
 }
 
+/* Whether an empty table seems to be meant as an object. LuaJIT leaves a name in its node when the
+ * value becomes nil, but may free the string. No row may depend on this: a new key can take the
+ * node, a state does not keep it, and `list.name = nil` makes one. */
+static inline bool had_names(const GCtab *t)
+{
+    for (uint32_t i = 0; i <= t->hmask && t->asize == 0; i++) {
+        if (tvisstr(&noderef(t->node)[i].key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static inline void leave_hole(struct writer *w, const TValue *v, size_t depth)
 {
     if (w->holes == NULL) {
@@ -111,8 +125,9 @@ static inline void leave_table(struct writer *w, GCtab *t, size_t depth)
 
 static inline int32_t finish(const struct writer *w)
 {
-    int32_t result =
-        (w->changes ? MARSHAL_CHANGES : 0) | (w->drops_texts ? MARSHAL_DROPS_TEXTS : 0);
+    int32_t result = (w->changes ? MARSHAL_CHANGES : 0) |
+                     (w->drops_texts ? MARSHAL_DROPS_TEXTS : 0) |
+                     (w->has_emptied ? MARSHAL_HAS_EMPTIED : 0);
     if (w->holes == NULL) {
         return result;
     }

@@ -48,7 +48,9 @@ static void is_written(uint32_t row, const char *expected)
 static void members_without_a_value_are_left_out(void **state)
 {
     (void)state;
-    is_written(0, "[]");
+    assert_false(mill_members_json(&members, 0, &out));
+    assert_false(mill_members_pack(&members, 0, &out));
+    buffer_clear(&out);
     members.is_object = 1;
     is_written(0, "{}");
     column[1] = cell_number(-0.0);
@@ -102,12 +104,13 @@ static void fields_are_ready_when_their_cells_are_what_a_script_would_see(void *
 static void packed_objects_are_those_of_json(void **state)
 {
     (void)state;
-    static const char *const texts[] = {"[]", "{\"a\":1}", "{\"a\":1,\"b\":\"x\"}"};
+    static const char *const texts[] = {"{}", "{\"a\":1}", "{\"a\":1,\"b\":\"x\"}"};
     list[0].name = "\xa1"
                    "a";
     list[1].name = "\xa1"
                    "b";
     list[0].name_len = list[1].name_len = 2;
+    members.is_object = 1;
     for (int i = 0; i < 3; i++) {
         own[0] = i > 0 ? cell_number(1) : (struct mill_cell){.kind = MILL_EMPTY};
         column[0] = i > 1 ? cell_bytes(MILL_STRING, (struct slice){"x", 1})
