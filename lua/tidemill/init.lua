@@ -3,7 +3,6 @@ local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local beside = require "tidemill.api.beside"
 local job = require "tidemill.api.job"
-local marks = require "tidemill.values.marks"
 local messages = require "tidemill.values.messages"
 local options = require "tidemill.api.options"
 local places = require "tidemill.api.places"
@@ -48,7 +47,7 @@ function M.make(spec)
       percentile = sketches.percentile, percentiles = sketches.percentiles,
       approx_distinct = aggregates.approx_distinct, stddev = aggregates.stddev,
       histogram = sketches.histogram,
-      null = values.null,
+      null = values.null, object = records.object,
       copy = records.copy, with = records.with, pick = records.pick, fields = records.fields,
       json = records.json, msgpack = records.msgpack, distance_km = places.distance_km,
       beside = beside.make(spec),
@@ -92,9 +91,6 @@ function M.make(spec)
       return secrets.new(name) or options.fail(
          'mill.secret: needs the name of an environment variable, such as "KAFKA_PASSWORD"')
    end
-
-   --- An empty table that is written as {} and not as [].
-   function mill.object() return (marks.object {}) end
 
    --- The batch time, in ms.
    function mill.now() return spec.control.time_ms end

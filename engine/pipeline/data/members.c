@@ -123,9 +123,11 @@ bool mill_members_json(const struct mill_members *m, uint32_t row, struct buffer
             return false;
         }
     }
+    if (b->size == begin && m->is_object == 0) {
+        return false;
+    }
     if (b->size == begin) {
-        json_add_text(b, "{}");
-        return m->is_object != 0;
+        mill_json_raw(b, "{", 1);
     }
     mill_json_raw(b, "}", 1);
     return true;

@@ -69,6 +69,7 @@ local EFFECTS = {
    rawequal = NONE, tonumber = NONE, tostring = NONE, type = NONE,
    ["bit.*"] = NONE, ["math.*"] = NONE, ["string.*"] = NONE, ["math.min"] = { gives_least = true },
    ["mill.copy"] = NONE, ["mill.with"] = NONE, ["mill.pick"] = NONE, ["mill.fields"] = NONE,
+   ["mill.object"] = NONE,
 
    ["mill.format_time"] = COMPUTES, ["mill.decimal"] = COMPUTES, ["mill.distance_km"] = COMPUTES,
    ["mill.starts_with"] = COMPUTES, ["mill.ends_with"] = COMPUTES, ["mill.contains"] = COMPUTES,

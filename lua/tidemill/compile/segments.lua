@@ -11,6 +11,7 @@ local codegen = require "tidemill.compile.codegen"
 local inner_loops = require "tidemill.compile.inner_loops"
 local ledgers = require "tidemill.compile.ledgers"
 local element_loops = require "tidemill.compile.element_loops"
+local emptied = require "tidemill.values.emptied"
 local letters = require "tidemill.compile.letters"
 local objects = require "tidemill.compile.objects"
 local parsed = require "tidemill.compile.parsed"
@@ -337,6 +338,7 @@ local function needs_loop(plan, segment) return plan.story or not segment.native
 function M.link(plan, host)
    spelling.set_nulls(plan.options.nulls)
    inner_loops.watch()
+   emptied.watch()
    set_meanings(plan, host)
    plan.rows_from = host.rows_from
    local linker = new_linker(plan, host)

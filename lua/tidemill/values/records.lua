@@ -1,6 +1,6 @@
---- Functions for whole records: mill.copy, mill.with, mill.pick, mill.fields, mill.json and
---- mill.msgpack. A record is a view or a table. The results have no views in them, and keep
---- the texts of the numbers that they copy (spelling.lua).
+--- Functions for whole records: mill.copy, mill.object, mill.with, mill.pick, mill.fields,
+--- mill.json and mill.msgpack. A record is a view or a table. The results have no views in them,
+--- and keep the texts of the numbers that they copy (spelling.lua).
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
 local integers = require "tidemill.values.integers"
@@ -37,6 +37,16 @@ end
 
 --- A copy that the script may keep and change; views in it become tables.
 function M.copy(v) return copy(v) end
+
+--- A copy of a record that is written as {} when it is empty.
+---@param fields any nil, false and null stand for no fields
+---@return table
+function M.object(fields)
+   if not fields or rawequal(fields, marks.null) then return (marks.object {}) end
+   check_record("object", fields)
+   local result = copy(fields)
+   return getmetatable(result) == nil and marks.object(result) or result
+end
 
 --- A copy to compare with others: it has only what a script sees.
 function M.plain(v) return spelling.plain(copy(v, false)) end
@@ -173,16 +183,6 @@ M.json = {}
 function M.json.encode(v)
    C.mill_buffer_clear(buffer)
    values.json(buffer, v, 1)
-   C.mill_json_end(buffer)
-   return take_text()
-end
-
---- Like M.json.encode, for a text that only the engine reads again.
----@param v any
----@return string
-function M.encode_kept(v)
-   C.mill_buffer_clear(buffer)
-   values.json_kept(buffer, v)
    C.mill_json_end(buffer)
    return take_text()
 end

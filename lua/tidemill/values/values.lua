@@ -3,6 +3,7 @@
 --- what only Lua can do: views, sides of joins, and errors.
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
+local emptied = require "tidemill.values.emptied"
 local encoded = require "tidemill.values.encoded"
 local integers = require "tidemill.values.integers"
 local joined = require "tidemill.values.joined"
@@ -67,39 +68,17 @@ local function sorted_names(t)
    return names
 end
 
---- The path to the first wanted value in a table: ".user", "[3].name".
-local function path_to(is_wanted, t, depth)
+--- The path to the first view in a table: ".user", "[3].name".
+local function path_to_view(t, depth)
    if depth > DEPTH_MAX then return nil end
    for _, k in ipairs(sorted_names(t)) do
-      if is_wanted(k) then return "[view]" end
+      if is_view(k) then return "[view]" end
       local here = type(k) == "string" and k:match("^[%a_][%w_]*$") and "." .. k
          or ("[%s]"):format(type(k) == "string" and ("%q"):format(k) or tostring(k))
-      if is_wanted(t[k]) then return here end
-      local below = type(t[k]) == "table" and path_to(is_wanted, t[k], depth + 1)
+      if is_view(t[k]) then return here end
+      local below = type(t[k]) == "table" and path_to_view(t[k], depth + 1)
       if below then return here .. below end
    end
-end
-
-local has_warned_of_emptied = false
-
---- Warn of a table that had named fields, and is written as an empty list.
----@param whole table it, or a table that has it
-local function warn_of_emptied(whole)
-   has_warned_of_emptied = true
-   local scratch = abi.new_buffer(16)
-   local path = path_to(function(v)
-      C.mill_buffer_clear(scratch)
-      return type(v) == "table" and marshal.has_members(v) == 0
-         and band(write_json(scratch, v, 1), HAS_EMPTIED) ~= 0
-   end, whole, 1)
-   C.mill_doubt("emptied", ("all named fields of %s are nil, so it is written as []; for {}, write "
-      .. "next(t) and t or mill.object(), and for [], next(t) and t or {}")
-      :format(path and "the table in " .. path:gsub("^%.", "") or "a table"))
-end
-
-local function check_emptied(b, t, result)
-   if band(result, HAS_EMPTIED) == 0 or has_warned_of_emptied then return end
-   if not C.mill_buffer_failed(b) then warn_of_emptied(t) end
 end
 
 --- Write the values that C has left out of a table, and put their bytes in place.
@@ -118,7 +97,7 @@ end
 --- Do what the result of a writer in C asks for.
 local function finish(b, t, result, write, refuse, whole)
    if band(result, HAS_HOLES) ~= 0 then fill_holes(b, write, refuse, whole) end
-   check_emptied(b, t, result)
+   if band(result, HAS_EMPTIED) ~= 0 then emptied.report(t) end
 end
 
 --- Append a value that is bytes already, or raise the error for one that cannot be written.
@@ -135,7 +114,7 @@ end
 local pack
 
 local function refuse_view(refuse, whole)
-   refuse((path_to(is_view, whole, 1) or "it"):gsub("^%.", ""))
+   refuse((path_to_view(whole, 1) or "it"):gsub("^%.", ""))
 end
 
 local function pack_hole(b, v, depth, refuse, whole)
@@ -213,6 +192,11 @@ local on_alias
 ---@param f fun(state: table)?
 function M.watch_aliases(f) on_alias = f end
 
+local function report_kept(v, result, is_result)
+   if is_result and band(result, HAS_EMPTIED) ~= 0 then emptied.report(v) end
+   if on_alias and band(result, HAS_ALIAS) ~= 0 then on_alias(v) end
+end
+
 --- Append a state or a running value as msgpack. It may be a view, but not a table with views in
 --- it.
 ---
@@ -222,7 +206,7 @@ function M.watch_aliases(f) on_alias = f end
 ---@param refuse function called with the path to the first view ("[3].user"); raises an error
 ---@param tables table? the tables that a function captured, if the value is the function's state.
 ---   Then equal tables of many members may give different bytes, which is faster
----@param is_result boolean? the value goes on to later steps, so an emptied object is in doubt
+---@param is_result boolean? later steps get the value, so it is reported to emptied.lua
 ---@return boolean|string with `tables`: whether the value would behave differently when it is read
 ---   back; "texts" if it would only lack texts of numbers
 function M.pack_kept(b, v, refuse, tables, is_result)
@@ -232,8 +216,7 @@ function M.pack_kept(b, v, refuse, tables, is_result)
       if result == 0 then return false end
       changes = band(result, HAS_HOLES) ~= 0 and fill_holes(b, pack_hole, refuse, v)
          or band(result, CHANGES) ~= 0 or band(result, DROPS_TEXTS) ~= 0 and "texts"
-      if is_result then check_emptied(b, v, result) end
-      if on_alias and band(result, HAS_ALIAS) ~= 0 then on_alias(v) end
+      report_kept(v, result, is_result)
    else
       changes = pack(b, v, 1, refuse, v)
    end
@@ -295,12 +278,6 @@ function json(b, v, depth)
    end
 end
 M.json = json
-
---- Like M.json, for a value that only the engine reads again. To it, [] and {} are the same.
-function M.json_kept(b, v)
-   if type(v) ~= "table" then return json(b, v, 1) end
-   if band(write_json(b, v, 1), HAS_HOLES) ~= 0 then fill_holes(b, json_hole) end
-end
 
 local TOO_LONG = "the key is longer than 64 KiB"
 

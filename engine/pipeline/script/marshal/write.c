@@ -531,7 +531,7 @@ int32_t mill_marshal_pack_kept(lua_State *L, GCtab *context, struct buffer *b, G
     w.met = marshal_buffer(context, MARSHAL_SECOND);
     pack_table(&w, t, 1);
     int32_t twice = !b->failed && has_table_twice(&w) ? MARSHAL_CHANGES | MARSHAL_HAS_ALIAS : 0;
-    w.has_emptied &= captured == NULL; /* a state's set is often emptied, and no output sees it */
+    w.has_emptied &= captured == NULL; /* a state gets no warning, and keeps the quick way */
     marshal_trim(w.met);
     marshal_trim(w.members);
     return finish(&w) | twice;

@@ -119,12 +119,12 @@ end)]],
             page = "records.md#null",
          },
          object = {
-            summary = "Returns an empty table that is written as `{}`. Other empty tables are "
-               .. "written as `[]`.",
-            parameters = {},
+            summary = "Returns a table that is written as `{}` when it is empty. Other empty "
+               .. "tables are written as `[]`.",
+            parameters = { { "fields?", VALUE, "a table or a view, whose fields are copied" } },
             result = "table",
-            example = "events:map(function(e) return { user = e.user, tags = mill.object() } end)",
-            page = "mill.md",
+            example = "events:map(function(e) return { geo = mill.object { lat = e.lat } } end)",
+            page = "records.md#empty-objects",
          },
          copy = {
             summary = "Returns a deep copy of a record, as a table that the script may keep and "

@@ -4,7 +4,6 @@
 --- read, send, read_mark and put_mark do not raise. After a failure they close all connections, and
 --- return nil, the message, whether waiting is useless, and the pause that a server asked for.
 local credentials = require "tidemill.connectors.lua.credentials"
-local encode_kept = require("tidemill.values.records").encode_kept
 local json = require("tidemill.values.records").json
 local make_net = require "tidemill.connectors.lua.net"
 local null = require("tidemill.values.marks").null
@@ -122,7 +121,7 @@ end
 ---@return string?
 function Session:position_text(position)
    if position == nil or rawequal(position, null) then return nil end
-   local text = encode_kept(position)
+   local text = json.encode(position)
    if type(position) == "string" and json.decode(text) ~= position then
       options.fail("give: a position must be UTF-8; use mill.base64.encode for other bytes")
    end

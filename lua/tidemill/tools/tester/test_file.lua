@@ -7,6 +7,7 @@ local engine = require "tidemill.engine"
 local decimals = require "tidemill.values.decimals"
 local marks = require "tidemill.values.marks"
 local options = require "tidemill.api.options"
+local records = require "tidemill.values.records"
 local strings = require "tidemill.api.strings"
 
 local M = {}
@@ -62,9 +63,7 @@ function M.load(path, text)
       end
       tests[#tests + 1] = { name = name, run = f }
    end
-   local env = { job = job, mill = { null = marks.null, object = function()
-      return (marks.object {})
-   end } }
+   local env = { job = job, mill = { null = marks.null, object = records.object } }
    env.mill.decimal, env.mill.number = decimals.make, strings.number
    for name in ("assert error ipairs pairs select tonumber tostring type unpack"):gmatch("%a+") do
       env[name] = _G[name]
