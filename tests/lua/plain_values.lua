@@ -226,6 +226,18 @@ local function pack_member(b, t, k, texts, depth)
    if text then pack_spelled(b, t[k], text, depth) else pack(b, t[k], depth) end
 end
 
+--- Whether an empty table had the name that the spec removes: `next` refuses any other.
+local function had_name(t) return (pcall(next, t, "a")) end
+
+local function pack_list(b, t, n, texts, depth)
+   if n == 0 and captured and had_name(t) then
+      C.mill_json_raw(b, "\220\0\0", 3) -- msgpack's array 16, without elements
+      return
+   end
+   C.mill_pack_array(b, n)
+   for i = 1, n do pack_member(b, t, i, texts, depth + 1) end
+end
+
 local function pack_table(b, t, depth)
    if t == null then
       C.mill_pack_nil(b)
@@ -237,11 +249,7 @@ local function pack_table(b, t, depth)
    if C.mill_buffer_failed(b) then return end
    if captured then look_at(t) end
    local n, texts = list_length(t), texts_of(t)
-   if n then
-      C.mill_pack_array(b, n)
-      for i = 1, n do pack_member(b, t, i, texts, depth + 1) end
-      return
-   end
+   if n then return pack_list(b, t, n, texts, depth) end
    local names, count = sorted_names(t, depth, is_unordered)
    if texts then count = add_nulls(t, texts, names, count) end
    C.mill_pack_map(b, count)

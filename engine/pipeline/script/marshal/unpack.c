@@ -41,6 +41,16 @@ static bool take_record(struct unpacker *u, TValue *v)
     return true;
 }
 
+/* Makes a table for which had_names of writer.h holds: see pack_emptied of write.c. */
+static bool unpack_emptied(struct unpacker *u, TValue *v, uint32_t depth)
+{
+    if (!unpack_array(u, v, 0, depth)) {
+        return false;
+    }
+    setnilV(lj_tab_setstr(u->m.L, tabV(v), &G(u->m.L)->strempty));
+    return true;
+}
+
 /* Unpack a value in any form of msgpack: the slow path. */
 static bool unpack_rare(struct unpacker *u, TValue *v, uint32_t depth)
 {
@@ -54,6 +64,9 @@ static bool unpack_rare(struct unpacker *u, TValue *v, uint32_t depth)
         size_t size =
             (head < 0xde ? msgpack_array_header : msgpack_map_header)(left.data, left.size, &count);
         u->at += size;
+        if (size != 0 && head == 0xdc && count == 0) {
+            return unpack_emptied(u, v, depth);
+        }
         return size == 0 ? is_damaged(u)
                          : (head < 0xde ? unpack_array : unpack_map)(u, v, count, depth);
     }

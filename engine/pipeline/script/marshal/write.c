@@ -134,6 +134,18 @@ static inline void pack_head(struct buffer *b, bool is_map, uint32_t count)
     b->size++;
 }
 
+/* An emptied table is []. A state may keep one without a warning, so there it takes the long form
+ * of [], by which unpack.c knows it again. */
+static void pack_emptied(struct writer *w)
+{
+    if (w->captured != NULL) {
+        mill_json_raw(w->b, "\xdc\0\0", 3);
+        return;
+    }
+    w->has_emptied = true;
+    pack_head(w->b, false, 0);
+}
+
 /* Whether an integer is read back as another type: a small integer as a number, a uint64_t that
  * fits as an int64_t, and any as a whole, if all are. */
 static bool changes_type(lua_State *L, GCcdata *integer)
@@ -343,8 +355,11 @@ static void pack_partial(struct writer *w, GCtab *t, struct spelling texts, size
     for (uint32_t i = 0; i < walk.count; i++) {
         count += named_value(w, t, texts.of, shape_name(walk.shape, i)) != NULL;
     }
-    w->has_emptied |= count == 0 && !texts.is_object;
-    pack_head(w->b, count > 0 || texts.is_object, count);
+    if (count == 0 && !texts.is_object) {
+        pack_emptied(w);
+    } else {
+        pack_head(w->b, true, count);
+    }
     while (!w->has_stopped) {
         for (const struct json_part *p; (p = partial_next_part(&walk)) != NULL;) {
             json_outline_pack_member(w->b, walk.outlines, p);
@@ -398,7 +413,10 @@ static void pack_table(struct writer *w, GCtab *t, size_t depth)
         pack_object(w, t, texts.of, depth);
         return;
     }
-    w->has_emptied |= length == 0 && had_names(t);
+    if (length == 0 && had_names(t)) {
+        pack_emptied(w);
+        return;
+    }
     pack_head(w->b, false, (uint32_t)length);
     for (int32_t i = 1; i <= length && !w->has_stopped; i++) {
         const TValue *v = lj_tab_getint(t, i);
@@ -531,7 +549,6 @@ int32_t mill_marshal_pack_kept(lua_State *L, GCtab *context, struct buffer *b, G
     w.met = marshal_buffer(context, MARSHAL_SECOND);
     pack_table(&w, t, 1);
     int32_t twice = !b->failed && has_table_twice(&w) ? MARSHAL_CHANGES | MARSHAL_HAS_ALIAS : 0;
-    w.has_emptied &= captured == NULL; /* a state gets no warning, and keeps the quick way */
     marshal_trim(w.met);
     marshal_trim(w.members);
     return finish(&w) | twice;

@@ -94,7 +94,7 @@ static inline int32_t length_of(const GCtab *t, bool is_object)
 
 /* Whether an empty table seems to be meant as an object. LuaJIT leaves a name in its node when the
  * value becomes nil, but may free the string. No row may depend on this: a new key can take the
- * node, a state does not keep it, and `list.name = nil` makes one. */
+ * node, a shuffle does not keep it, and `list.name = nil` makes one. */
 static inline bool had_names(const GCtab *t)
 {
     for (uint32_t i = 0; i <= t->hmask && t->asize == 0; i++) {
