@@ -74,9 +74,11 @@ struct mill_rank {
     double number; /* of the element, among the elements of one record */
 };
 
-/* Keep a value, RECORD or PACKED, if it is one of the best in its slot. */
+/* Keep a value, RECORD or PACKED, if it is one of the best in its slot.
+ * @param by  the encoded key of a score that is not a number: data/order.h */
 void mill_table_rank(struct mill_table *shared, uint32_t slot, const struct mill_rank *r,
-                     const struct mill_shuffle *s, const struct mill_cell *value);
+                     const struct buffer *by, const struct mill_shuffle *s,
+                     const struct mill_cell *value);
 
 /* --- where a number may be a 64-bit integer: data/numbers.h --- */
 
@@ -84,13 +86,20 @@ void mill_table_rank(struct mill_table *shared, uint32_t slot, const struct mill
 double mill_number_rest(const struct mill_cell *number);
 /* Warn once that tonumber has rounded the text of a 64-bit integer. */
 void mill_integer_rounded(const char *text, double number);
-/* Add a number to the largest or smallest of a slot, which may be empty, or of a column. */
-void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *number,
-                        bool is_max);
-void mill_summary_extreme(struct mill_summaries *shared, uint32_t column,
-                          const struct mill_cell *number, bool is_max);
-/* mill_top_put for a score that is not a double. */
-int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *key,
-                       const struct buffer *value);
 /* mill_text_number for 64-bit integers. A text that is not a number gives EMPTY. */
 void mill_text_integer(const char *s, size_t size, struct mill_cell *number);
+
+/* --- min, max and top of values that are not doubles: data/order.h --- */
+
+/* Whether a text is digits, perhaps with a sign and a point. */
+bool mill_order_is_numeral(const char *text, size_t size);
+/* Add a value to the largest or smallest of a slot, which may be empty, or of a column. */
+void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *value,
+                        bool is_max);
+void mill_summary_extreme(struct mill_summaries *shared, uint32_t column,
+                          const struct mill_cell *value, bool is_max);
+/* mill_top_wants and mill_top_put for any score. @param by  as for mill_table_rank */
+bool mill_top_wants_split(const struct mill_top *t, double score, double rest,
+                          const struct buffer *by);
+int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *by,
+                       const struct buffer *key, const struct buffer *value);

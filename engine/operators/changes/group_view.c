@@ -209,8 +209,7 @@ static struct row_wants wants_of_top(const char *aggregates)
         return (struct row_wants){.count = 1};
     }
     uint32_t count = (uint32_t)strtoul(aggregates + strlen(head), &end, 10);
-    size_t tie_size = text_starts_with(end, " with ties") ? KEY_NUMBER_BYTES : 0;
-    return (struct row_wants){.count = count, .tie_size = tie_size};
+    return (struct row_wants){.count = count, .has_ties = text_starts_with(end, " with ties")};
 }
 
 int group_view_aggregates(const struct group_view *g, struct buffer *into, struct error *e)

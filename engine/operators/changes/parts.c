@@ -25,7 +25,7 @@ void parts_init(struct parts *p, struct stage_chunk *c)
         .c = c,
         .wanted = {wanted, strlen(wanted)},
         .top = {.count = top_count > 0 ? (uint32_t)top_count : 1,
-                .tie_size = settings_flag(s, "has_ties") ? KEY_NUMBER_BYTES : 0},
+                .has_ties = settings_flag(s, "has_ties")},
         .fold = {.c = c, .hash = settings_count_or_zero(s, "fold_hash")},
     };
 }
@@ -278,13 +278,16 @@ int parts_change(struct parts *p, const struct row_place *place, struct slice ke
 
 /* --- results --- */
 
-static bool read_first(struct slice set, struct mill_cell *cell)
+static bool read_first(struct slice set, enum part_kind kind, struct mill_cell *cell)
 {
     struct row_head head;
     struct row row;
     *cell = (struct mill_cell){.kind = MILL_EMPTY};
     if (row_head_read(set, &head) && row_head_next(&head, &row)) {
         *cell = cell_of_msgpack(row.value);
+        if (cell->kind == MILL_STRING && (kind == PART_MIN || kind == PART_MAX)) {
+            *cell = cell_bytes(MILL_PACKED, row.value); /* as in data/order.h */
+        }
     }
     return !head.rows.failed;
 }
@@ -302,9 +305,7 @@ static bool read_list(struct parts *p, struct slice set, struct row_wants wants,
     bool is_whole = false;
     for (bool is_sound = row_head_read(set, &head); is_sound && row_head_next(&head, &row);
          count++) {
-        bool is_tied = wants.tie_size > 0 && last.name.size >= wants.tie_size &&
-                       row.name.size >= wants.tie_size &&
-                       memcmp(last.name.data, row.name.data, wants.tie_size) == 0;
+        bool is_tied = wants.has_ties && row_is_tied(last.name, row.name);
         is_whole = count >= wants.count && !is_tied;
         if (is_whole) {
             break;
@@ -312,7 +313,7 @@ static bool read_list(struct parts *p, struct slice set, struct row_wants wants,
         (void)!buffer_append(values, row.value.data, row.value.size);
         last = row;
     }
-    is_whole = is_whole || head.others == 0 || (count == wants.count && wants.tie_size == 0);
+    is_whole = is_whole || head.others == 0 || (count == wants.count && !wants.has_ties);
     mill_pack_array(list, count);
     (void)!buffer_append(list, values->data, values->size);
     *cell = is_whole ? cell_bytes(MILL_PACKED, keep(p, buffer_slice(list)))
@@ -326,7 +327,7 @@ static bool add_extreme(struct parts *p, struct slice tag, enum part_kind kind, 
     struct mill_cell cell;
     own[0] = (char)kind;
     const struct part *part = find(p, (struct slice){own, tag.size});
-    if (part == NULL || !read_first(part->state, &cell) || cell.kind != MILL_NUMBER) {
+    if (part == NULL || !read_first(part->state, kind, &cell) || cell.kind != MILL_NUMBER) {
         return false;
     }
     mill_change_number(into, "", 0, cell.num + 0.0); /* -0 becomes 0 */
@@ -357,7 +358,7 @@ bool parts_find_result(struct parts *p, struct slice tag, struct mill_cell *cell
     } else if (kind == PART_TOP || kind == PART_LIST) {
         return read_list(p, state, wants_of(p, kind), cell);
     } else if (!subtracts(tag)) {
-        return read_first(state, cell);
+        return read_first(state, kind, cell);
     } else if (state.size == 0) {
         return true;
     } else if (kind == PART_PERCENTILE) {

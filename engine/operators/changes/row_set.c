@@ -40,6 +40,17 @@ uint64_t row_set_size(struct slice set)
     return row_head_read(set, &head) ? head.count + head.others : 0;
 }
 
+bool row_is_tied(struct slice name, struct slice other)
+{
+    static const char finish[] = {(char)0xFF, (char)0xFE}; /* of an inverted string */
+    size_t size = KEY_NUMBER_BYTES;
+    if (name.size > 0 && (uint8_t)name.data[0] == ROW_SCORE_BY_KEY) {
+        const char *end = memmem(name.data, name.size, finish, sizeof finish);
+        size = end == NULL ? name.size : (size_t)(end - name.data) + sizeof finish;
+    }
+    return name.size >= size && other.size >= size && memcmp(name.data, other.data, size) == 0;
+}
+
 int row_cursor_open(struct row_cursor *c, const struct row_place *place, struct slice set,
                     struct slice from, struct error *e)
 {
@@ -158,25 +169,22 @@ static bool has_room(const struct row_writer *w)
 }
 
 /* Put a row that is no entry into the head, or make it an entry. */
-static int place(struct row_writer *w, struct row row, struct error *e)
+static void place(struct row_writer *w, struct row row)
 {
     if (!has_room(w)) {
         w->fills = false;
         w->others++;
         write_entry(w, row.name, row.value);
-        return 0;
+        return;
     }
-    size_t tie_size = w->wants.tie_size;
-    if (row.name.size < tie_size) {
-        return row_set_damaged(e);
+    if (++w->count == w->wants.count) {
+        w->tie_at = w->head.size + sizeof(uint32_t);
+        w->tie_size = row.name.size;
     }
-    w->count++;
-    w->tie_at = w->count == w->wants.count ? w->head.size + sizeof(uint32_t) : w->tie_at;
     (void)!bytes_add_string(&w->head, row.name.data, row.name.size);
     (void)!bytes_add_string(&w->head, row.value.data, row.value.size);
-    w->is_tied = tie_size > 0 && w->count >= w->wants.count &&
-                 memcmp(w->head.data + w->tie_at, row.name.data, tie_size) == 0;
-    return 0;
+    w->is_tied = w->wants.has_ties && w->count >= w->wants.count &&
+                 row_is_tied((struct slice){w->head.data + w->tie_at, w->tie_size}, row.name);
 }
 
 /* Read the next old row if it is in the head, or if the head is to get it.
@@ -211,7 +219,7 @@ static void copy_old(struct row_writer *w, const struct slice *until)
 static int pass_old(struct row_writer *w, const struct slice *until, struct error *e)
 {
     int rc = 0;
-    while (rc == 0 && (rc = read_old(w, e)) == 1) {
+    while ((rc = read_old(w, e)) == 1) {
         if (until != NULL && slice_compare(w->old.row.name, *until) >= 0) {
             return 0;
         }
@@ -223,8 +231,8 @@ static int pass_old(struct row_writer *w, const struct slice *until, struct erro
         if (w->old.is_entry) {
             remove_entry(w, w->old.row.name);
         }
-        rc = place(w, w->old.row, e);
-        if (w->fills && w->wants.tie_size == 0) {
+        place(w, w->old.row);
+        if (w->fills && !w->wants.has_ties) {
             copy_old(w, until);
         }
     }
@@ -296,7 +304,10 @@ int row_writer_change(struct row_writer *w, struct slice name, int64_t delta, st
     if (was_there && w->old.is_entry) {
         remove_entry(w, name);
     }
-    return value.data != NULL ? place(w, (struct row){name, value}, e) : 0;
+    if (value.data != NULL) {
+        place(w, (struct row){name, value});
+    }
+    return 0;
 }
 
 int row_writer_close(struct row_writer *w, int rc, struct buffer *into, struct error *e)

@@ -80,13 +80,19 @@ void row_cursor_close(struct row_cursor *c);
 
 /** What the head of a set must have. */
 struct row_wants {
-    uint32_t count; /**< at least 1 */
-    size_t
-        tie_size; /**< also those whose names begin with as many bytes of the last, and one more */
-    size_t bytes; /**< it takes more rows while it is smaller than this; 0: 256 bytes */
+    uint32_t count;  /**< at least 1 */
+    bool has_ties;   /**< also those with the score of the last (row_is_tied), and one more */
+    size_t bytes;    /**< it takes more rows while it is smaller than this; 0: 256 bytes */
     bool is_counted; /**< a name may be added many times. Its value is the count, a u64 */
     bool takes_back; /**< while it has room, entries are read and moved into it */
 };
+
+/**
+ * Whether two names begin with the same score. That is an inverted key: of a number; or, after
+ * ROW_SCORE_BY_KEY, of a string that holds the key of any other value (data/order.h).
+ */
+bool row_is_tied(struct slice name, struct slice other);
+#define ROW_SCORE_BY_KEY 0xFF
 
 /** Returns the head for a set that is often read whole, as the side of a join is. */
 struct row_wants row_wants_for_walks(struct slice set);
@@ -99,6 +105,7 @@ struct row_writer {
     bool fills;   /**< all rows so far are in the head */
     bool is_tied;
     size_t tie_at; /**< where the name of the last wanted row is in `head` */
+    size_t tie_size;
     uint32_t count;
     uint64_t others;
     struct buffer head;

@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "base/memory.h"
 #include "pipeline/data/aggregate/exact_sum.h"
-#include "pipeline/data/numbers.h"
+#include "pipeline/data/order.h"
 
 /* Finds the same aggregate in another schema. @return its index, or schema->count */
 static uint32_t find_aggregate(const struct summary_schema *schema,
@@ -59,7 +59,7 @@ static bool read_stored(const struct summary_schema *schema, struct slice bytes,
             struct slice entry = s->entries[i].value;
             struct mill_cell number = summary_number(kind, &s->columns[i], entry);
             is_sound = summary_is_sum(kind) ? exact_sum_is_sound(&number)
-                                            : number_of_msgpack(entry).kind == MILL_PACKED;
+                                            : order_of_msgpack(entry).kind == MILL_PACKED;
         } else if (summary_has_sketch(kind) && count != 0) {
             is_sound = sketch_is_sound(summary_sketch_of(kind), s->entries[i].value, count);
         }

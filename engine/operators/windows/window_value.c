@@ -13,6 +13,7 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/data/order.h"
 #include "pipeline/flow/combine.h"
 #include "pipeline/flow/lineage.h"
 #include "pipeline/flow/shuffle.h"
@@ -176,8 +177,7 @@ static uint32_t count_best(const struct state_subject *s, const struct ranked *a
     char *end = NULL;
     unsigned long n = strtoul(s->aggregates + strlen(head), &end, 10);
     bool has_ties = text_starts_with(end, " with ties");
-    while (has_ties && n > 0 && n < count && all[n].score == all[n - 1].score &&
-           all[n].rest == all[n - 1].rest) {
+    while (has_ties && n > 0 && n < count && ranked_compare_scores(&all[n], &all[n - 1]) == 0) {
         n++;
     }
     return n < count ? (uint32_t)n : count;
@@ -357,12 +357,18 @@ static bool show_summary(const struct state_subject *s, const struct window_valu
 
 /* --- numbers, and values of functions --- */
 
-/* @return false if `own` is not a number followed by its count */
-static bool show_number(struct slice own, bool is_average, struct state_shown *into)
+static bool is_min_or_max(const struct state_subject *s)
+{
+    return text_ends_with(s->kind, "_min") || text_ends_with(s->kind, "_max");
+}
+
+/* @return false if `own` is not a value followed by its count */
+static bool show_number(const struct state_subject *s, struct slice own, bool is_average,
+                        struct state_shown *into)
 {
     char bytes[EXACT_SUM_RESULT_BYTES];
     struct mill_cell number;
-    if (combine_read(COMBINE_SUM, own, &number)) {
+    if (!is_min_or_max(s) && combine_read(COMBINE_SUM, own, &number)) {
         double count = exact_sum_count(&number);
         number = exact_sum_result_of_cell(&number, is_average ? count : 0, bytes);
         if (is_average) {
@@ -392,10 +398,11 @@ int window_value_show(const struct state_subject *s, const struct window_value *
     switch (aggregate) {
     case AGGREGATE_NUMBER:
     case AGGREGATE_AVG:
-        is_sound = show_number(v->own, aggregate == AGGREGATE_AVG, into);
+        is_sound = show_number(s, v->own, aggregate == AGGREGATE_AVG, into);
         break;
     case AGGREGATE_FOLD:
-        return show_number(v->own, false, into) ? 0 : state_form_show_versioned(s, v->own, into, e);
+        return show_number(s, v->own, false, into) ? 0
+                                                   : state_form_show_versioned(s, v->own, into, e);
     case AGGREGATE_FUNCTIONS:
         return state_form_show_versioned(s, v->own, into, e);
     case AGGREGATE_DISTINCT:
@@ -414,6 +421,26 @@ int window_value_show(const struct state_subject *s, const struct window_value *
     return is_sound ? 0 : state_form_damaged(s, e);
 }
 
+static int write_min_or_max(const struct state_subject *s, struct slice value, struct buffer *into,
+                            struct error *e)
+{
+    OWNED_BUFFER key = {.max = LIMIT_KEY_BYTES_MAX};
+    struct mill_cell cell = order_of_msgpack(value);
+    struct mill_cell text = cell_of_msgpack(value);
+    bool is_numeral = text.kind == MILL_STRING && mill_order_is_numeral(text.ptr, text.len);
+    if (kind_is_number(cell.kind)) {
+        cell.len = 1;
+    } else if (cell.kind == MILL_EMPTY || is_numeral || !key_of_msgpack(value, &key) ||
+               key.failed) {
+        return error_set(e, MILL_EINVAL,
+                         "the value of %s must be a number, a list, or a string that is not a "
+                         "number",
+                         s->kind);
+    }
+    combine_write(&cell, into);
+    return 0;
+}
+
 int window_value_write(const struct state_subject *s, struct slice value, struct buffer *into,
                        struct error *e)
 {
@@ -425,6 +452,9 @@ int window_value_write(const struct state_subject *s, struct slice value, struct
     }
     if (aggregate != AGGREGATE_NUMBER) {
         return state_form_refuse_value(s, e);
+    }
+    if (is_min_or_max(s)) {
+        return write_min_or_max(s, value, into, e);
     }
     struct mill_cell number = number_of_msgpack(value);
     bool is_count = text_ends_with(s->kind, "_count");

@@ -5,6 +5,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/data/order.h"
 
 static bool is_extreme(enum graph_combine how)
 {
@@ -34,7 +35,7 @@ void combine_cells(enum graph_combine how, struct mill_cell *into, const struct 
     if (into->kind == MILL_NUMBER && from->kind == MILL_NUMBER) {
         takes = how == COMBINE_MAX ? from->num > into->num : from->num < into->num;
     } else {
-        takes = number_is_extreme(from, into, how == COMBINE_MAX);
+        takes = order_is_extreme(from, into, how == COMBINE_MAX);
     }
     *into = takes ? *from : *into;
     if (kind_is_number(into->kind)) {
@@ -68,7 +69,7 @@ bool combine_read(enum graph_combine how, struct slice bytes, struct mill_cell *
     size_t at = 0;
     struct slice value = msgpack_next(bytes, &at);
     struct mill_cell count = cell_of_msgpack(msgpack_next(bytes, &at));
-    *cell = is_extreme(how) ? number_of_msgpack(value) : cell_of_msgpack(value);
+    *cell = is_extreme(how) ? order_of_msgpack(value) : cell_of_msgpack(value);
     if (at != bytes.size || count.kind != MILL_NUMBER ||
         !(count.num >= 1 && count.num <= UINT32_MAX)) {
         return false;

@@ -3,7 +3,7 @@
  * flow/graph.h). A partial value is a cell:
  *
  *     count, sum, avg    a sum with the count of its values: data/aggregate/exact_sum.h
- *     min, max           a number of any kind: data/numbers.h
+ *     min, max           a number of any kind, a string or a list: data/order.h
  *
  * Stored, it is its value as msgpack, followed by a count. Pure. @thread any
  */
@@ -17,7 +17,7 @@
 void combine_cells(enum graph_combine how, struct mill_cell *into, const struct mill_cell *from,
                    struct arena *arena);
 
-/** Turn a folded value into the result: a number of any kind, or BAD with the reason. */
+/** Turn a folded value into the result, or into BAD with the reason. */
 void combine_finish(enum graph_combine how, struct mill_cell *cell, struct arena *arena);
 
 /** Append the stored form. A full buffer gets `failed` set. */

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/sift.h"
+#include "pipeline/data/order.h"
 #include "pipeline/flow/shuffle.h"
 
 struct kept {
@@ -75,6 +76,11 @@ static void set_entry(struct table *t, struct kept *k, const struct ranked *rank
     memcpy(k->bytes, b->data, b->size);
     k->rank = *rank;
     k->rank.bytes = (struct slice){k->bytes, b->size};
+    if (order_is_by_key(rank->rest)) { /* `by` must point into the copy */
+        size_t at = 0;
+        bool is_read = ranked_next(k->rank.bytes, &at, &k->rank);
+        check(is_read);
+    }
 }
 
 static void keep(struct table *t, uint32_t slot, const struct ranked *rank,
@@ -107,11 +113,15 @@ static void keep(struct table *t, uint32_t slot, const struct ranked *rank,
 }
 
 void mill_table_rank(struct mill_table *shared, uint32_t slot, const struct mill_rank *r,
-                     const struct mill_shuffle *s, const struct mill_cell *value)
+                     const struct buffer *by, const struct mill_shuffle *s,
+                     const struct mill_cell *value)
 {
     struct table *t = (struct table *)shared;
     struct ranked rank = {
         .score = r->score, .rest = r->rest, .number = r->number, .place = {r->time_ms}};
+    if (order_is_by_key(r->rest)) {
+        rank.by = buffer_slice(by);
+    }
     mill_place(s, (uint32_t)r->i, rank.place + 1);
     keep(t, slot, &rank, value);
 }

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "base/sift.h"
 #include "pipeline/data/key.h"
+#include "pipeline/data/order.h"
 #include "pipeline/data/sort.h"
 #include "pipeline/flow/shuffle.h"
 
@@ -36,6 +37,11 @@ void top_deinit(struct mill_top *t)
     *t = (struct mill_top){0};
 }
 
+static struct slice by_of(const struct top_entry *entry)
+{
+    return (struct slice){entry->bytes + entry->size, entry->by_size};
+}
+
 /* Below 0 when a comes before b in the result. */
 static int compare(const struct top_entry *a, const struct top_entry *b)
 {
@@ -45,7 +51,8 @@ static int compare(const struct top_entry *a, const struct top_entry *b)
     if (a->rest != b->rest) {
         return a->rest > b->rest ? -1 : 1;
     }
-    int order = key_compare(a->bytes, a->key_size, b->bytes, b->key_size);
+    int order = a->by_size > 0 ? slice_compare(by_of(b), by_of(a)) : 0;
+    order = order == 0 ? key_compare(a->bytes, a->key_size, b->bytes, b->key_size) : order;
     if (order != 0) {
         return order;
     }
@@ -75,6 +82,16 @@ bool mill_top_wants(const struct mill_top *t, double score)
     return t->count < t->max || score >= t->entries[0].score;
 }
 
+bool mill_top_wants_split(const struct mill_top *t, double score, double rest,
+                          const struct buffer *by)
+{
+    if (t->count < t->max || !order_is_by_key(rest)) {
+        return mill_top_wants(t, score);
+    }
+    const struct top_entry *worst = &t->entries[0];
+    return worst->by_size > 0 && slice_compare(buffer_slice(by), by_of(worst)) >= 0;
+}
+
 void mill_top_locate(struct mill_top *t, struct mill_shuffle *s, uint32_t i)
 {
     struct shuffle_entry entry = {0};
@@ -102,8 +119,8 @@ static void put(struct mill_top *t, const struct top_entry *entry)
     SIFT_DOWN(t->entries, t->count, is_worse);
 }
 
-int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *key,
-                       const struct buffer *value)
+int mill_top_put_split(struct mill_top *t, double score, double rest, const struct buffer *by,
+                       const struct buffer *key, const struct buffer *value)
 {
     if (value->failed || value->size > LIMIT_RECORD_BYTES_MAX) {
         return MILL_ELIMIT;
@@ -116,10 +133,14 @@ int mill_top_put_split(struct mill_top *t, double score, double rest, const stru
         .ordinal = t->ordinal++,
         .key_size = (uint32_t)key->size,
         .size = (uint32_t)(key->size + value->size),
+        .by_size = order_is_by_key(rest) ? (uint32_t)by->size : 0,
     };
-    entry.bytes = memory_alloc(entry.size);
+    entry.bytes = memory_alloc(entry.size + entry.by_size);
     memory_put(entry.bytes, key->data, key->size);
     memcpy(entry.bytes + key->size, value->data, value->size);
+    if (entry.by_size > 0) {
+        memcpy(entry.bytes + entry.size, by->data, by->size);
+    }
     put(t, &entry);
     return 0;
 }
@@ -127,7 +148,7 @@ int mill_top_put_split(struct mill_top *t, double score, double rest, const stru
 int mill_top_put(struct mill_top *t, double score, const struct buffer *key,
                  const struct buffer *value)
 {
-    return mill_top_put_split(t, score, 0, key, value);
+    return mill_top_put_split(t, score, 0, NULL, key, value);
 }
 
 void top_merge(struct mill_top *const *tops, uint32_t top_count)

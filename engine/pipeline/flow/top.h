@@ -20,9 +20,10 @@ struct top_entry {
     uint64_t order; /**< this and the position are as in a shuffle's entry */
     struct input_position position;
     uint64_t ordinal; /**< among the records that were put */
-    char *bytes;      /**< key, then the value as msgpack; owned */
+    char *bytes;      /**< key, the value as msgpack, and `by`; owned */
     uint32_t key_size;
-    uint32_t size;
+    uint32_t size;    /**< of the key and the value */
+    uint32_t by_size; /**< of the encoded key of a score that is not a number: data/order.h */
 };
 
 struct mill_top {

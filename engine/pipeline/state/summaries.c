@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/key.h"
-#include "pipeline/data/numbers.h"
+#include "pipeline/data/order.h"
 
 #define ELEMENTS_MAX ((uint32_t)1 << 30)
 #define SLOTS_MIN    64   /* this many slots of the widest form fit into the least budget */
@@ -317,22 +317,22 @@ static struct slice extreme_bytes(const struct summaries *s, size_t column)
 }
 
 void mill_summary_extreme(struct mill_summaries *shared, uint32_t column,
-                          const struct mill_cell *number, bool is_max)
+                          const struct mill_cell *value, bool is_max)
 {
     struct summaries *s = (struct summaries *)shared;
     struct mill_column *c = &shared->columns[column];
     struct mill_cell so_far = summary_number(SUMMARY_MAX, c, extreme_bytes(s, column));
-    if (c->count != 0 && !number_is_extreme(number, &so_far, is_max)) {
+    if (c->count != 0 && !order_is_extreme(value, &so_far, is_max)) {
         return;
     }
-    summary_set_extreme(c, number);
-    if (number->kind == MILL_PACKED) {
+    summary_set_extreme(c, value);
+    if (value->kind == MILL_PACKED) {
         union number_apart *apart = apart_of(s, column);
         if (apart->extreme == NULL) {
             apart->extreme = arena_alloc(&s->arena, sizeof *apart->extreme);
             *apart->extreme = (struct kept_entry){0};
         }
-        keep_value(s, apart->extreme, (struct slice){number->ptr, number->len});
+        keep_value(s, apart->extreme, (struct slice){value->ptr, value->len});
     }
 }
 

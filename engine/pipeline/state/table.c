@@ -9,6 +9,7 @@
 #include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/key.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/data/order.h"
 
 #define TABLE_KEYS_MAX  ((uint32_t)1 << 30)
 #define TABLE_SLOTS_MIN 512
@@ -278,7 +279,23 @@ struct mill_cell table_cell(const struct table *t, uint32_t slot)
     return cell;
 }
 
-void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *number,
+/* With ascending dates each record is the largest, so the new bytes take the place of the old. */
+static void pack_extreme(struct table *t, uint32_t slot, struct slice bytes)
+{
+    if (t->shared.slots[slot].kind != MILL_PACKED || t->packed[slot].size < bytes.size) {
+        table_pack(t, slot, MILL_PACKED, bytes.data, bytes.size);
+        t->shared.full |= table_memory(t) > t->bytes_max;
+        return;
+    }
+    union {
+        const char *in;
+        char *out;
+    } own = {.in = t->packed[slot].data};
+    memcpy(own.out, bytes.data, bytes.size);
+    t->packed[slot].size = bytes.size;
+}
+
+void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct mill_cell *value,
                         bool is_max)
 {
     struct table *t = (struct table *)shared;
@@ -288,17 +305,16 @@ void mill_table_extreme(struct mill_table *shared, uint32_t slot, const struct m
         mill_table_touch(shared, slot);
     } else {
         struct mill_cell so_far = table_cell(t, slot);
-        if (!number_is_extreme(number, &so_far, is_max)) {
+        if (!order_is_extreme(value, &so_far, is_max)) {
             return;
         }
     }
-    if (number->kind == MILL_PACKED) {
-        table_pack(t, slot, MILL_PACKED, number->ptr, number->len);
-        shared->full |= table_memory(t) > t->bytes_max;
+    if (value->kind == MILL_PACKED) {
+        pack_extreme(t, slot, (struct slice){value->ptr, value->len});
         return;
     }
-    s->kind = number->kind;
-    memcpy(&s->num, &number->u64, sizeof s->num);
+    s->kind = value->kind;
+    memcpy(&s->num, &value->u64, sizeof s->num);
 }
 
 /* --- exact sums --- */

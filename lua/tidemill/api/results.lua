@@ -60,16 +60,6 @@ function M.to_measure(v, is_finite)
    return (numbers.near(M.to_number(v)))
 end
 
---- Like M.to_number, for a value to sort by. Returns a number and a rest (numbers.split).
-function M.to_score(v)
-   if v ~= v then error("needs a number to sort by, not NaN", 0) end
-   if type(v) ~= "cdata" then
-      error(("needs a number to sort by, not %s"):format(describe(v)), 0)
-   end
-   local near, rest = numbers.split(M.to_number(v))
-   return near, rest
-end
-
 local said = {}
 
 --- Say once that an aggregate leaves out a record, because a function could not read a text.

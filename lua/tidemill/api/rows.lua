@@ -22,6 +22,7 @@ local ignored_arguments = require "tidemill.api.ignored_arguments"
 local marks = require "tidemill.values.marks"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
+local order = require "tidemill.api.order"
 local records = require "tidemill.values.records"
 local results = require "tidemill.api.results"
 local rooms = require "tidemill.api.rooms"
@@ -214,10 +215,7 @@ function Rows:filter(f)
    end)
 end
 
-local EXTREMES = {
-   min = function(a, b) return b < a and b or a end,
-   max = function(a, b) return b > a and b or a end,
-}
+local BEATS = { min = order.is_below, max = order.is_above }
 
 local sum_result = abi.ffi.new("struct mill_cell")
 
@@ -237,19 +235,24 @@ local function add_up(next_row, is_average)
    return (numbers.of_cell(sum_result))
 end
 
+local function find_extreme(next_row, beats)
+   local best, best_score
+   for v in next_row do
+      local value = type(v) == "number" and v or order.to_ordered(whole(v))
+      local score = type(value) == "number" and value or order.to_score(value)
+      if not best or beats(score, best_score) then best, best_score = value, score end
+   end
+   return best
+end
+
 --- What mill.sum or a similar aggregate gives for all records; nil without rows.
 ---@param way string "sum", "min", "max", "count" or "avg"
 local function fold(next_row, way)
    if way == "sum" or way == "avg" then return (add_up(next_row, way == "avg")) end
-   local f, result = EXTREMES[way], nil
-   for v in next_row do
-      if f then
-         result = result and f(result, number_of(v)) or number_of(v)
-      else
-         result = (result or 0) + 1
-      end
-   end
-   return result
+   if BEATS[way] then return (find_extreme(next_row, BEATS[way])) end
+   local count
+   for _ in next_row do count = (count or 0) + 1 end
+   return count
 end
 
 --- What f makes of all records, two at a time; nil without rows.

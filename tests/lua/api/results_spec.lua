@@ -5,8 +5,6 @@ local results = require "tidemill.api.results"
 
 it("a 64-bit integer is a number, and keeps its digits", function()
    assert.equal(2 ^ 40, results.to_number(2LL ^ 40))
-   assert.same({ 5, 0 }, { results.to_score(5ULL) })
-   assert.same({ 2 ^ 64, -1 }, { results.to_score(18446744073709551615ULL) })
    assert.equal("9007199254740993", tostring(results.to_number(9007199254740993LL)))
 end)
 
@@ -16,6 +14,4 @@ it("other values are named", function()
    assert.truthy(half.failure(results.to_number, ("元"):rep(99)):find(("元"):rep(13) .. '..."', 1,
       true))
    assert.equal("needs numbers, not nothing", half.failure(results.to_number, nil))
-   assert.equal("needs a number to sort by, not a table", half.failure(results.to_score, {}))
-   assert.equal("needs a number to sort by, not NaN", half.failure(results.to_score, 0 / 0))
 end)

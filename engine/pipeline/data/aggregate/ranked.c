@@ -4,6 +4,7 @@
 #include "pipeline/data/cell.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/numbers.h"
+#include "pipeline/data/order.h"
 
 /* The fields of an entry. */
 enum { VALUE, TIME, EPOCH, BLOCK, PLACE, SCORE, NUMBER, IS_PACKED, FIELD_COUNT };
@@ -13,10 +14,16 @@ static int compare_numbers(double a, double b)
     return a < b ? -1 : a > b;
 }
 
-int ranked_compare(const struct ranked *a, const struct ranked *b)
+int ranked_compare_scores(const struct ranked *a, const struct ranked *b)
 {
     int order = compare_numbers(b->score, a->score);
     order = order == 0 ? compare_numbers(b->rest, a->rest) : order;
+    return order == 0 && order_is_by_key(a->rest) ? slice_compare(b->by, a->by) : order;
+}
+
+int ranked_compare(const struct ranked *a, const struct ranked *b)
+{
+    int order = ranked_compare_scores(a, b);
     for (uint32_t i = 0; i < 4 && order == 0; i++) {
         order = compare_numbers(a->place[i], b->place[i]);
     }
@@ -47,7 +54,11 @@ void ranked_add(struct buffer *into, const struct ranked *rank, const struct mil
     for (uint32_t i = 0; i < 4; i++) {
         mill_pack_number(into, rank->place[i]);
     }
-    number_add_split(into, (struct split_number){rank->score, rank->rest});
+    if (order_is_by_key(rank->rest)) {
+        mill_pack_string(into, rank->by.data, rank->by.size);
+    } else {
+        number_add_split(into, (struct split_number){rank->score, rank->rest});
+    }
     mill_pack_number(into, rank->number);
     if (is_packed) {
         mill_pack_boolean(into, true);
@@ -94,11 +105,17 @@ static bool read_number(struct slice field, double *number)
 static bool read_score(struct slice field, struct ranked *rank)
 {
     struct split_number score;
-    if (!number_read_split(field, &score)) {
+    if (number_read_split(field, &score)) {
+        rank->score = score.near;
+        rank->rest = score.rest;
+        return !order_is_by_key(score.rest);
+    }
+    struct mill_cell key = cell_of_msgpack(field);
+    if (key.kind != MILL_STRING) {
         return false;
     }
-    rank->score = score.near;
-    rank->rest = score.rest;
+    rank->score = rank->rest = ORDER_BY_KEY;
+    rank->by = cell_slice(&key);
     return true;
 }
 

@@ -4,7 +4,8 @@
  * They are a msgpack list of entries. An entry is a list: value, time, epoch, block, place in the
  * block, score, number, true. The number orders the entries of one record; `true`, which may be
  * missing, says that the value is a string with the msgpack of the value in it. Aggregates in Lua
- * read and write the same (api/stages/accumulators.lua).
+ * read and write the same (api/stages/accumulators.lua). The score of a string or a list is a
+ * string with its encoded key.
  *
  * In format 1 (state/keys.h), an entry whose value is not packed ends with the score. Its number is
  * 0, and entries of one record keep their order in the list.
@@ -21,11 +22,14 @@
 struct ranked {
     double score;
     double rest;     /**< of a score that is not a double: data/numbers.h */
+    struct slice by; /**< the key of a score that is not a number (data/order.h); borrowed */
     double place[4]; /**< time, epoch, block, place in it */
     double number;
     struct slice bytes; /**< the entry, borrowed */
 };
 
+/** @return below 0: a has the larger score */
+int ranked_compare_scores(const struct ranked *a, const struct ranked *b);
 /** Larger scores come first, then earlier places. @return below 0: a comes before b */
 int ranked_compare(const struct ranked *a, const struct ranked *b);
 

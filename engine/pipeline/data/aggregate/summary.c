@@ -7,7 +7,7 @@
 #include "base/memory.h"
 #include "pipeline/data/aggregate/exact_sum.h"
 #include "pipeline/data/cell.h"
-#include "pipeline/data/numbers.h"
+#include "pipeline/data/order.h"
 
 #define MARK        1 /* the first byte of a value */
 #define HEAD_BYTES  (1 + sizeof(uint32_t))
@@ -237,7 +237,7 @@ static void merge_column(enum summary_kind kind, struct summary *a, const struct
         double count = fabs(into->count) + fabs(from->count);
         exact_sum_merge(&so_far, &next, arena);
         summary_set_sum(a, i, &so_far, count);
-    } else if (into->count == 0 || number_is_extreme(&next, &so_far, kind == SUMMARY_MAX)) {
+    } else if (into->count == 0 || order_is_extreme(&next, &so_far, kind == SUMMARY_MAX)) {
         summary_set_extreme(into, &next);
         if (next.kind == MILL_PACKED) {
             a->entries[i].value = b->entries[i].value;

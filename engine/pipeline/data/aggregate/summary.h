@@ -117,7 +117,7 @@ static inline bool summary_is_sum(enum summary_kind kind)
 
 /*
  * The running value of a sum or an average is a cell of data/aggregate/exact_sum.h, and that of a
- * minimum or maximum a number of any kind. If the cell has bytes, they are an entry: then a sum's
+ * minimum or maximum one of data/order.h. If the cell has bytes, they are an entry: then a sum's
  * count is negative, and the others have the count -MILL_PACKED.
  */
 static inline bool summary_has_bytes(enum summary_kind kind, const struct mill_column *c)

@@ -211,7 +211,7 @@ end)]],
             page = SUMMARIZE,
          },
          min = {
-            summary = "Keeps the smallest number, as a built-in reduce function. In `summarize`, "
+            summary = "Keeps the smallest value, as a built-in reduce function. In `summarize`, "
                .. "`mill.min(f)` reads a field or a function's result.",
             is_value = true,
             result = NATIVE,
@@ -219,7 +219,7 @@ end)]],
             page = SUMMARIZE,
          },
          max = {
-            summary = "Keeps the largest number, as a built-in reduce function. In `summarize`, "
+            summary = "Keeps the largest value, as a built-in reduce function. In `summarize`, "
                .. "`mill.max(f)` reads a field or a function's result.",
             is_value = true,
             result = NATIVE,

@@ -7,24 +7,26 @@ local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
 local integers = require "tidemill.values.integers"
 local numbers = require "tidemill.values.numbers"
+local order = require "tidemill.api.order"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 local comes_before, values_of = entries.comes_before, entries.values_of
+local to_score, is_above = order.to_score, order.is_above
 local type, error, next, floor = type, error, next, math.floor
 
 local M = {}
 
 local SORTED_BY_INSERTION = 16 -- the most entries; LuaJIT does not compile table.sort
 
-local function to_score(v)
+--- The score of top_keys of events.
+function M.to_score(v)
    if type(v) == "number" and v == v then return v end
    if integers.is_one(v) then return (integers.plain(v)) end
    if numbers.is_exact(v) then return v end
    error(("needs a number to sort by, not %s"):format(v ~= v and "NaN" or type(v)), 0)
 end
-M.to_score = to_score
 
 --- Makers of the built-in aggregates. Each has init, add, merge and result, like an aggregate of a
 --- script.
@@ -96,7 +98,8 @@ end
 
 --- Whether an entry comes before another one in `top`: it is larger, or equal and earlier.
 local function is_better(a, b)
-   if a[6] ~= b[6] then return a[6] > b[6] end
+   if is_above(a[6], b[6]) then return true end
+   if is_above(b[6], a[6]) then return false end
    if comes_before(a, b) then return true end
    return not comes_before(b, a) and (a[7] or 0) < (b[7] or 0)
 end
@@ -158,14 +161,14 @@ local function make_ties(linker, node)
    local function prune(list)
       sort_best(list, #list)
       for i = #list, n + 1, -1 do
-         if list[i][6] < list[n][6] then list[i] = nil end
+         if is_above(list[n][6], list[i][6]) then list[i] = nil end
       end
    end
    function acc.add(list, v, k, time, i)
       local score = v
       if f then score = f(v, k) end
       if type(score) ~= "number" or score ~= score then score = to_score(score) end
-      if list[n] and score < list[n][6] then return end
+      if list[n] and is_above(list[n][6], score) then return end
       local entry = make_entry(v, time, i)
       entry[6], entry[7] = score, #list
       list[#list + 1] = entry
@@ -193,7 +196,7 @@ function makers.top(linker, node)
       if f then score = f(v, k) end
       if type(score) ~= "number" or score ~= score then score = to_score(score) end
       local last = list[n]
-      if last and score < last[6] then return end
+      if last and is_above(last[6], score) then return end
       if i ~= record then record, number = i, 0 end
       number = number + 1 -- the order of entries of one record
       local entry = make_entry(v, time, i)

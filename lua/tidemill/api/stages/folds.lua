@@ -2,6 +2,7 @@
 --- table, whose number is q.
 local abi = require "tidemill.abi"
 local numbers = require "tidemill.values.numbers"
+local order = require "tidemill.api.order"
 local results = require "tidemill.api.results"
 
 local C = abi.C
@@ -40,10 +41,11 @@ function ways.count(w, t)
    first_value(w, t, "1")
 end
 
-local function needs_number(w)
-   w:constant("to_number", results.to_number)
+--- Have a function check the value in hand, unless it is a Lua number.
+local function check_value(w, name, check)
+   w:constant(name, check)
    local n = w:fresh("n")
-   w:add("local %s = %s if type(%s) ~= 'number' then %s = to_number(%s) end", n, w.value, n, n, n)
+   w:add("local %s = %s if type(%s) ~= 'number' then %s = %s(%s) end", n, w.value, n, n, name, n)
    w.value = n
 end
 
@@ -72,7 +74,7 @@ local function make_sum(linker, node)
 end
 
 function ways.sum(w, t, node)
-   needs_number(w)
+   check_value(w, "to_number", results.to_number)
    local is_exact = M.ADDS_EXACTLY:gsub("%u+", { X = w.value, SUM = "s.num" })
    w:add("if s.kind == 1 and %s then s.num = s.num + %s%s", is_exact, w.value,
       node.combine == "avg" and " s.count = s.count + 1" or "")
@@ -85,8 +87,8 @@ ways.avg = ways.sum
 -- Where the value or the slot is not a Lua number, C compares them.
 for name, sign in pairs { min = "<", max = ">" } do
    ways[name] = function(w, t)
-      needs_number(w)
-      w:constant("to_cell", numbers.to_kept_cell)
+      check_value(w, "to_ordered", order.to_ordered)
+      w:constant("to_cell", order.to_cell)
       local n = w.value
       w:add("if s.kind == 1 and type(%s) == 'number' then if %s %s s.num then s.num = %s end", n, n,
          sign, n)

@@ -95,7 +95,7 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
          { "n", "integer", "How many elements, up to 1,000,000." },
          { "f", "string|fun(record_or_key: tidemill.Value, value: tidemill.Value, window: "
             .. "tidemill.Window): tidemill.Value",
-            "The name of a field, or a function that returns the number to rank by." },
+            "The name of a field, or a function that returns what to rank by." },
       },
       result = STREAM, example = 'events:per_batch():top(3, "amount")', page = PAGE,
       can = { in_cluster_instead = 'ALL:tumbling("10s"):top(n, f)' },

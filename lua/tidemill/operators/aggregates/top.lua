@@ -3,8 +3,8 @@ local abi = require "tidemill.abi"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local options = require "tidemill.api.options"
+local order = require "tidemill.api.order"
 local per_batch = require "tidemill.operators.aggregates.per_batch"
-local results = require "tidemill.api.results"
 local step_names = require "tidemill.api.step_names"
 local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
@@ -17,13 +17,14 @@ local function make_list(linker, node)
    local key_buffer, value, write_key, pack = linker.key, linker.value, values.key, values.pack
    local shuffle = linker:shuffle_of(node)
    local function put(score, rest, v, k, origin)
+      if rest ~= 0 and not C.mill_top_wants_split(t, score, rest, order.key) then return end
       C.mill_buffer_clear(key_buffer)
       if node.keyed then write_key(key_buffer, k) end
       C.mill_buffer_clear(value)
       pack(value, v, 1)
       C.mill_top_locate(t, shuffle, origin)
       local rc = rest == 0 and C.mill_top_put(t, score, key_buffer, value)
-         or C.mill_top_put_split(t, score, rest, key_buffer, value)
+         or C.mill_top_put_split(t, score, rest, order.key, key_buffer, value)
       if rc ~= 0 then error("the record is larger than 16 MiB", 0) end
    end
    return { pointer = t, put = put }
@@ -66,7 +67,7 @@ return {
    describe = function(node) return { global = true, settings = { top_count = node.n } } end,
 
    gather = function(w, node, stage)
-      w:constant("to_score", results.to_score)
+      w:constant("to_score", order.split)
       w:add("local score, rest = %s(%s), 0", w:function_of(node), w:arguments(node.fn))
       w:add("if type(score) ~= 'number' or score ~= score then score, rest = to_score(score) end")
       local list = w:made(("top%d"):format(stage), node, make_list, "pointer")

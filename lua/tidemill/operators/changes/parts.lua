@@ -1,10 +1,10 @@
 --- Writes the function that turns a row into the items of its aggregates
 --- (engine/operators/changes/parts.h). All functions of the script run before the row is given.
 local abi = require "tidemill.abi"
-local accumulators = require "tidemill.api.stages.accumulators"
 local arithmetic = require "tidemill.values.arithmetic"
 local conditions = require "tidemill.api.conditions"
 local numbers = require "tidemill.values.numbers"
+local order = require "tidemill.api.order"
 local results = require "tidemill.api.results"
 local rows = require "tidemill.operators.changes.rows"
 local summary = require "tidemill.api.stages.summary"
@@ -14,6 +14,8 @@ local views = require "tidemill.values.views"
 local C, quoted = abi.C, summary.quoted
 
 local M = {}
+
+local SCORE_BY_KEY = "\255" -- ROW_SCORE_BY_KEY
 
 --- For each kind of aggregate: the letter of its tag, and code in which X is what it takes of the
 --- row, and TAG its tag.
@@ -41,25 +43,25 @@ local KINDS = {
    last = { letter = "l", items = "if X ~= nil then begin(TAG) by(time, true) put(2, X) end" },
    list = { letter = "L", items = "begin(TAG) by(time, false) put(1, X)" },
    distinct = {
-      letter = "u", needs = "write_key(order, X)",
+      letter = "u", needs = "write_key(scratch, X)",
       items = "if X ~= nil then begin(TAG) by(X, false) put_nothing() end",
    },
    top = {
       letter = "t", read = "X = to_score(X)",
-      items = "begin(TAG) by(X, true) by(time, false) put(1, v)",
+      items = "begin(TAG) by_score(X) by(time, false) put(1, v)",
    },
    top_keys = {
       letter = "t", read = "X = to_rank(X)",
-      items = "begin(TAG) by(X, true) by(k, false) put_pair(k, v)",
+      items = "begin(TAG) by_score(X) by(k, false) put_pair(k, v)",
    },
    fold = { letter = "r", items = "begin(TAG) put(3, v)" },
 }
-for name, how in pairs { min = { "m", false }, max = { "M", true } } do
+for name, how in pairs { min = { "m", "by(X, false)" }, max = { "M", "by_score(to_score(X))" } } do
    KINDS[name] = {
-      letter = how[1], needs = "to_number(X)",
+      letter = how[1], needs = "to_ordered(X)",
       read = "if X ~= X then to_measure(X) elseif X and type(X) ~= 'number' then "
-         .. "X = to_number(X) end",
-      items = ("if X then begin(TAG) by(X, %s) put(1, X) end"):format(how[2]),
+         .. "X = to_ordered(X) end",
+      items = ("if X then begin(TAG) %s put(1, X) end"):format(how[2]),
    }
 end
 KINDS.approx_distinct = KINDS.distinct -- an estimate could not take a value back
@@ -176,9 +178,9 @@ local ADD = [[
 ---@param items ffi.cdata*
 ---@return table<string, any> tools
 local function make_item_tools(linker, items)
-   local value, suffix, order = linker.value, rows.new_buffer(), linker.key
+   local value, suffix, scratch = linker.value, rows.new_buffer(), linker.key
    local write_key, pack = values.key, values.pack
-   local tools = { write_key = write_key, order = order }
+   local tools = { write_key = write_key, scratch = scratch }
    function tools.number(tag, n)
       if type(n) == "number" then
          C.mill_change_number(value, tag, #tag, n)
@@ -196,8 +198,12 @@ local function make_item_tools(linker, items)
       C.mill_json_raw(suffix, tag, #tag)
    end
    function tools.by(x, is_descending)
-      write_key(order, x)
-      C.mill_change_order(suffix, order, is_descending)
+      write_key(scratch, x)
+      C.mill_change_order(suffix, scratch, is_descending)
+   end
+   function tools.by_score(score) -- the largest first: row_is_tied in row_set.h
+      if type(score) == "string" then C.mill_json_raw(suffix, SCORE_BY_KEY, 1) end
+      tools.by(score, true)
    end
    function tools.put(id, x)
       pack(value, x)
@@ -236,13 +242,14 @@ local function make_tools(linker, node)
       give(row, origin)
    end
    function tools.to_rank(score)
-      if not node.fn and (type(score) == "table" or views.is_view(score)) then
+      if not node.fn and (type(score) == "table" and not score[1] or views.is_view(score)) then
          error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
             :format(node.n), 0)
       end
-      return accumulators.to_score(score)
+      return order.to_score(score)
    end
-   tools.type, tools.to_score, tools.f = type, accumulators.to_score, {}
+   tools.type, tools.f = type, {}
+   tools.to_score, tools.to_ordered = order.to_score, order.to_ordered
    tools.to_number, tools.to_measure = results.to_number, results.to_measure
    tools.unread, tools.say_unread = arithmetic.unread, results.say_unread
    tools.check_condition = conditions.check

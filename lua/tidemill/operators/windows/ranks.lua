@@ -2,9 +2,8 @@
 --- Where functions of the script must change stored values first, and with ties, accumulators.lua
 --- does the same.
 local abi = require "tidemill.abi"
-local accumulators = require "tidemill.api.stages.accumulators"
 local folds = require "tidemill.api.stages.folds"
-local numbers = require "tidemill.values.numbers"
+local order = require "tidemill.api.order"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
@@ -21,16 +20,11 @@ local function too_large()
    error("the value is larger than 16 MiB", 0)
 end
 
-local function to_rank(v)
-   local near, rest = numbers.split(accumulators.to_score(v))
-   return near, rest
-end
-
 --- Make the functions that keep a record in slot q.
 local function make(linker, node)
    local t, shuffle = linker:table(linker.plan.stage_of[node]).pointer, linker:shuffle_of(node)
    local rank, value = ffi.new("struct mill_rank"), ffi.new("struct mill_cell")
-   local buffer, pack = linker.value, values.pack
+   local buffer, pack, by = linker.value, values.pack, order.key
    local made = {}
    rank.i = -1
 
@@ -48,7 +42,7 @@ local function make(linker, node)
          value.kind, value.ptr = PACKED, C.mill_buffer_data(buffer)
          value.len = C.mill_buffer_size(buffer)
       end
-      C.mill_table_rank(t, q, rank, shuffle, value)
+      C.mill_table_rank(t, q, rank, by, shuffle, value)
    end
    return made
 end
@@ -56,7 +50,7 @@ end
 --- Keep the value in hand, if it is among those that slot s keeps; its number is q.
 function M.add(w, t, node)
    local score = node.fn and ("%s(%s, %s)"):format(w:function_of(node), w.value, w.key) or w.value
-   w:constant("to_rank", to_rank)
+   w:constant("to_rank", order.split)
    w:add("local z, rest = %s, 0", score)
    w:add("if type(z) ~= 'number' or z ~= z then z, rest = to_rank(z) end")
    w:add("if s.kind == 0 or z >= s.num then %s(q, %s, z, rest, %s, %s)",

@@ -122,9 +122,9 @@ it("top keeps the n largest, of equal ones the earlier", function()
    acc.merge(a, b)
    assert.same({ "cccc", "fff", "ee" }, acc.result(a))
    acc = accumulator { built_in = "top", n = 1 }
-   assert.equal("needs a number to sort by, not string",
-      half.failure(acc.add, acc.init(), "x", "k", 1, 1))
-   assert.equal("needs a number to sort by, not NaN",
+   assert.equal("needs a number, a string or a list, not a boolean",
+      half.failure(acc.add, acc.init(), true, "k", 1, 1))
+   assert.equal("needs a number, a string or a list, not NaN",
       half.failure(acc.add, acc.init(), 0 / 0, "k", 1, 1))
 end)
 
