@@ -31,6 +31,17 @@ def largest(rows, n):
     return [row for time in {row.time for row in rows} for row in [r for r in rows if r.time == time][:n]]
 
 
+def ranks(rows, n, ties):
+    """As RANK(), or without ties as ROW_NUMBER(): one more than the rows that come before."""
+    def place(row):
+        return -(num(row.value) % 3), () if ties else key_order(row.key)
+
+    def rank(row):
+        return 1 + sum(place(other) < place(row) for other in rows
+                       if (other.time, num(other.value) % 2) == (row.time, num(row.value) % 2))
+    return [row._replace(value=rank(row)) for row in rows if rank(row) <= n]
+
+
 def with_count(rows):
     """The function of that name in the prelude."""
     return [row._replace(key=1, value={"left": row.value, "right": sum(r.time == row.time for r in rows)})
@@ -52,6 +63,12 @@ def choose(r, slide, is_number, last):
         n = r.choice([1, 2])
         calls += f":top_keys({n}, function(v) return num(v) end)"
         steps.append(lambda rows: largest(rows, n))
+    elif r.random() < 0.25:
+        n, ties = r.choice([1, 2]), r.random() < 0.6
+        calls += (f":top_keys({n}, function(v) return num(v) % 3 end, {{ ties = {str(ties).lower()}, "
+                  "rank = true, partition_by = function(v) return num(v) % 2 end })"
+                  ":map_values(function(v) return v.rank end)")
+        steps.append(lambda rows: ranks(rows, n, ties))
 
     def after(rows):
         for step in steps:

@@ -167,6 +167,7 @@ class Graph:
             (self.map_values, 1), (self.filter, 3), (self.flat_map, 1), (self.key_by, 2),
             (self.map_keys, 2), (self.union, 2), (self.regrouped, 4), (self.window, 6 * s.is_timed),
             (self.by_window, 4 * has_panes), (self.top_keys, 2 * (has_panes or not s.window)),
+            (self.ranks, 3 * (has_panes or not s.window)),
             (self.latest, 0 if s.has_events else 1), (self.join, 3),
             (self.join_of_windows, 3 * has_panes), (self.lookup, 0 if self.can_empty else 1)])(s)
 
@@ -281,6 +282,23 @@ class Graph:
                     row_number() OVER (PARTITION BY we ORDER BY {score} DESC, k) AS r FROM IN)
             WHERE r <= {n}""", 1, is_ordered=False,
                         ends_with_window=s.ends_with_window and bool(s.window))
+
+    def ranks(self, s):
+        """top_keys with partition_by, ties and rank."""
+        n, score = self.knob(s, 1, 2, 5, 30), f"x % {self.knob(s, 2, 4, 1000)}"
+        group, has_rank = f"(k + x) % {self.knob(s, 1, 2, 7)}", self.knob(s, True, True, False)
+        ties = self.random.random() < 0.6
+        score = score if s.is_unique or ties else "x"  # or rows of one key would tie
+        rank = f"rank() OVER (PARTITION BY we, {group} ORDER BY {score} DESC)" if ties else \
+            f"row_number() OVER (PARTITION BY we, {group} ORDER BY {score} DESC, k)"
+        return self.add(
+            s, f"IN:top_keys({n}, function(x) return {score} end, {{ ties = {str(ties).lower()}, "
+               f"partition_by = function(x, k) return {group} end, rank = {str(has_rank).lower()} }})"
+               "NAMED" + ":map_values(function(v) return (v.value * 3 + v.rank) % 1009 end)" * has_rank,
+            f"""SELECT k, {'(x * 3 + r) % 1009' if has_rank else 'x'}, {'t' if ties else 'newest'}, ws, we, o
+            FROM (SELECT *, max(t) OVER (PARTITION BY we, {group}) AS newest, {rank} AS r FROM IN)
+            WHERE r <= {n}""", 1 + ties, is_ordered=False,
+            ends_with_window=s.ends_with_window and bool(s.window))
 
     def latest_of(self, s):
         return self.add(s, "IN:latest()NAMED",

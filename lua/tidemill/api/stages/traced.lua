@@ -94,8 +94,9 @@ function M.lineage(t, node, row)
    t:rule("correct_for", node.window and node.window.correct_for)
    local value, chosen = way_of(node)(t, node, row, origin)
    local window = t.result("window", time, windows)
+   local group = node.is_grouped and t.terms.field(key, 1) or t.terms.constant("all")
    return t.with(row, {
-      key = node.as_list and t.terms.constant("all") or key, value = value,
+      key = node.as_list and group or key, value = value,
       origin = chosen or origin, window = window, time = not is_endless and window or nil,
    })
 end

@@ -301,7 +301,7 @@ local function check_window_alone(node, fits)
    local input, first = node.input, fits[1]
    local stage = input.stage and input or input.last_stage or input
    if not (first and input.windowed and node.columns.replaces_rows)
-      or stage.built_in == "top_keys" and stage.n == 1 then
+      or stage.built_in == "top_keys" and stage.n == 1 and not stage.may_exceed then
       return
    end
    for _, fit in ipairs(fits) do

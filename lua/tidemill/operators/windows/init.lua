@@ -100,7 +100,7 @@ local stream = {
          .. "After `running()` or other changing rows, it ranks all current rows.",
       parameters = {
          { "n", "integer", "How many keys, up to 1,000,000." },
-         { "f?", "{ as_list: boolean? }|" .. READER, "The name of a field, or a function that "
+         { "f?", "table|" .. READER, "The name of a field, or a function that "
             .. "returns the number to rank by. Without it, the values are ranked.",
             can_be_skipped = true },
          { "options?" },
@@ -111,11 +111,31 @@ local stream = {
             type = "boolean", otherwise = "false",
             help = 'Emits one row for each window, with the key `"all"` and a list of `{key =, '
                .. "value =}`. If a value is a table of fields with no field `key`, its element "
-               .. "contains those fields plus `key`.",
+               .. "contains those fields plus `key`. With `partition_by`, each group has a row, "
+               .. "and is its key.",
+         },
+         partition_by = {
+            type = "any", shape = "string[]|" .. READER, otherwise = "one group",
+            help = "Ranks each group separately. It is a name, a list of names, or a function of "
+               .. "the value and the key. A name is that of a part of the key, as given to "
+               .. "`key_by`, or else of a field of the value.",
+         },
+         rank = {
+            type = "any", shape = "boolean|string", otherwise = "false",
+            help = "Adds the rank to each value, in the field `rank` or in the field with this "
+               .. "name. A value without fields becomes `{value =, rank =}`.",
+         },
+         ties = {
+            type = "boolean", otherwise = "false",
+            help = "Also keeps all rows that tie with the last one. Tied rows share their rank.",
          },
       },
       example = "windows:sum():top_keys(10)",
       page = PAGE .. "#the-largest-keys",
+   },
+   rank_row = {
+      summary = "Changes the key of a row before and after the ranking of top_keys.",
+      is_hidden = true, is = "operator", code = "rank_rows:rank_row",
    },
 }
 

@@ -16,6 +16,7 @@ local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
 local sketches = require "tidemill.api.sketches"
 local step_names = require "tidemill.api.step_names"
+local top_keys = require "tidemill.operators.windows.top_keys"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -35,7 +36,7 @@ end
 --- Give streams the methods.
 ---@param add function adds a node after a stream, and returns the node's stream
 function M.install(Stream, add)
-   M.add = add
+   M.add, Stream.top_keys = add, top_keys.method
    for _, name in ipairs { "tumbling", "sliding", "session", "running", "by_window" } do
       Stream[name] = function(...) return setmetatable(bounds[name](...), Windows) end
    end

@@ -1,7 +1,7 @@
 --- top_keys: the largest keys of each window. The operator is a window itself, with the same ends
 --- as the windows that it ranks, and one key for all their results. So it closes in the same batch,
 --- and in a cluster it waits for the results of all instances. Changing rows are ranked by the
---- room operators/changes.
+--- room operators/changes, and ranking.lua builds groups, ties and ranks from this stage.
 local abi = require "tidemill.abi"
 local accumulators = require "tidemill.api.stages.accumulators"
 local changing = require "tidemill.operators.changes.aggregates"
@@ -9,15 +9,17 @@ local entries = require "tidemill.api.stages.entries"
 local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
+local rank_rows = require "tidemill.operators.windows.rank_rows"
+local ranking = require "tidemill.operators.windows.ranking"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
+local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
 local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
-local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
-local type, error = type, error
+local type, next = type, next
 
 local M = {}
 
@@ -29,33 +31,35 @@ local function fail(format, ...)
 end
 
 --- Make a function that tells whether a key sorts before another one (engine/pipeline/data/key.h).
+--- It encodes each list once, until `forget` is called.
+---@return function is_before, function forget
 local function make_key_order(linker)
-   local buffer, write_key = linker.key, values.key
+   local buffer, write_key, known = linker.key, values.key, {}
    local function encoded(k)
-      write_key(buffer, k)
-      return ffi.string(C.mill_buffer_data(buffer), C.mill_buffer_size(buffer))
+      if not known[k] then
+         write_key(buffer, k)
+         known[k] = ffi.string(C.mill_buffer_data(buffer), C.mill_buffer_size(buffer))
+      end
+      return known[k]
    end
-   return function(a, b)
+   local function is_before(a, b)
       local kind = type(a)
       if kind == type(b) and (kind == "string" or kind == "number") then return a < b end
       return encoded(a) < encoded(b)
    end
+   return is_before, function() if next(known) then known = {} end end
 end
 
---- An element of the list of as_list: a row gets the key as one more field.
-local function element_of(k, v)
-   if views.is_view(v) or type(v) ~= "table" or v == values.null or #v > 0 or v.key ~= nil then
-      return { key = k, value = v }
-   end
-   v.key = k
-   return v
+--- Whether a list of entries is to be pruned. Ties stay, so the lengths for that double.
+local function is_due(length, n)
+   return length == n or length >= 2 * n + 16 and math.frexp(length / (2 * n + 16)) == 0.5
 end
 
 --- The accumulator is a list of entries. If it has n or more, the first n are sorted, so the n-th
---- is one that each new entry must beat.
+--- is one that each new entry must beat, or with ties reach.
 local function make_acc(linker, node)
    local f, n, make_entry = node.fn, node.n, entries.maker(linker, node)
-   local is_before = make_key_order(linker)
+   local is_before, forget_keys = make_key_order(linker)
    local function is_better(a, b)
       if a[SCORE] ~= b[SCORE] then return a[SCORE] > b[SCORE] end
       if is_before(a[KEY], b[KEY]) then return true end
@@ -63,26 +67,29 @@ local function make_acc(linker, node)
    end
    local function prune(list)
       table.sort(list, is_better)
-      for i = #list, n + 1, -1 do list[i] = nil end
+      forget_keys()
+      for i = #list, n + 1, -1 do
+         if node.ties and list[i][SCORE] == list[n][SCORE] then break end
+         list[i] = nil
+      end
+   end
+   local function loses(score, k, last)
+      if score ~= last[SCORE] then return score < last[SCORE] end
+      local is_after = not node.ties and is_before(last[KEY], k)
+      forget_keys()
+      return is_after
    end
    local acc = {}
    function acc.init() return {} end
    function acc.add(list, v, k, time, i)
       local score = v
-      if f then score = f(v, k) end
-      if not f and type(score) == "table" then
-         error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
-            :format(n), 0)
-      end
+      if f then score = f(v, k) else rank_rows.check_value(v, n) end
       score = accumulators.to_score(score)
-      local last = list[n]
-      if last and (score < last[SCORE] or score == last[SCORE] and is_before(last[KEY], k)) then
-         return
-      end
+      if list[n] and loses(score, k, list[n]) then return end
       local entry = make_entry(v, time, i)
       entry[SCORE], entry[KEY] = score, k
       list[#list + 1] = entry
-      if #list == n or #list >= 2 * n + 16 then prune(list) end
+      if is_due(#list, n) then prune(list) end
    end
    function acc.merge(a, b)
       for i = 1, #b do a[#a + 1] = b[i] end
@@ -91,18 +98,15 @@ local function make_acc(linker, node)
    function acc.result(list)
       prune(list)
       local best = entries.values_of(list)
-      for i = 1, #best do
-         local k = list[i][KEY]
-         best[i] = node.as_list and element_of(k, best[i]) or { k, best[i] }
-      end
-      return best
+      for i = 1, #best do best[i] = { list[i][KEY], best[i] } end
+      return node.finish_list and node.finish_list(best) or best
    end
    return acc
 end
 
 --- Turn a list of {key, value} into that of as_list.
 local function finish_list(list)
-   for i = 1, #list do list[i] = element_of(list[i][1], list[i][2]) end
+   for i = 1, #list do list[i] = ranking.element_of(list[i][1], list[i][2]) end
    return list
 end
 
@@ -156,25 +160,44 @@ end
 
 local OPTIONS = rooms.options("Stream", "top_keys")
 
---- The method of streams. @return the fields of a node of windows.lua
+--- Complete the node of a stage that ranks the rows of another node.
+---@param node table with `n`, `fn`, `shared_key` and `finish_list`
+---@param input table
+---@return table node
+local function complete(node, input)
+   node.window, node.windowed, node.event = window_for(input, node.n), input.windowed, input.event
+   node.keyed, node.gives_pairs, node.is_ordered, node.emits = true, true, true, not node.as_list
+   node.combine, node.gathers, node.built_in, node.make_acc = "lua", true, "top_keys", make_acc
+   if input.changes then changing.adapt(node, input, true) end
+   return node
+end
+
+local function add_stage(stream, node)
+   return stages.add(stream, "windows", "top_keys", function()
+      return complete(node, stream.node)
+   end)
+end
+
+--- The method of streams.
+---@return table stream
 function M.method(stream, n, f, given)
    if type(f) == "table" and given == nil then f, given = nil, f end
    options.check_count("top_keys", "how many", n)
-   local input, as_list = stream.node, options.check("top_keys", OPTIONS, given).as_list
-   local window, aggregate = window_for(input, n), input.stands_for or input
+   local input, checked = stream.node, options.check("top_keys", OPTIONS, given)
+   local aggregate = input.stands_for or input
+   window_for(input, n) -- refuses the stream under the names of its own steps
    if f == nil and aggregate.parts and not aggregate.is_single then
       fail("summarize gives rows; name the field to sort by: top_keys(%d, %q)", n,
          aggregate.parts[1].name)
    end
-   local node = {
-      window = window, keyed = true, windowed = input.windowed, event = input.event,
-      is_ordered = true, shared_key = '"all"',
-      combine = "lua", gathers = true, built_in = "top_keys", make_acc = make_acc, n = n,
-      fn = field_names.check_optional("top_keys", f), as_list = as_list,
-      emits = not as_list, gives_pairs = true, finish_list = as_list and finish_list or nil,
-   }
-   if input.changes then changing.adapt(node, input, true) end
-   return node
+   f = field_names.check_optional("top_keys", f)
+   if checked.partition_by ~= nil or checked.ties or checked.rank then
+      return ranking.add(stream, n, f, checked, add_stage)
+   end
+   return add_stage(stream, {
+      n = n, fn = f, shared_key = '"all"', as_list = checked.as_list,
+      finish_list = checked.as_list and finish_list or nil,
+   })
 end
 
 return M

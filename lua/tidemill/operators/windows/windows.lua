@@ -7,12 +7,9 @@ local migration = require "tidemill.api.migration"
 local panes = require "tidemill.api.stages.panes"
 local ranks = require "tidemill.operators.windows.ranks"
 local summary = require "tidemill.api.stages.summary"
-local top_keys = require "tidemill.operators.windows.top_keys"
 local traced = require "tidemill.api.stages.traced"
 
 local M = {}
-
-M.methods = { top_keys = top_keys.method }
 
 --- Merge the group's parts into v.
 local function merge(w, node)
@@ -110,7 +107,7 @@ function M.gather(w, node, t)
    panes.enter(w, node, t)
    if not node.shared_key then panes.add_in_c(w, node, t) end
    local key = w.key
-   w.key = node.shared_key or key
+   w.key = node.is_grouped and key .. "[1]" or node.shared_key or key
    panes.find_slot(w, node, t)
    w.key = key
    panes.add(w, node, t, M.add)
