@@ -223,9 +223,13 @@ def join(name, *keeps):
     def make(s, r):
         left, right = sides(s, r)
         within = r.choice([1, 3, 10])
-        return left.then(f'{name}(OTHER, {{ within = "{within}ms" }})', lambda *i: law_model.Join(
-            *i, meet=lambda a, b: abs(a.time - b.time) <= within, keeps=keeps),
+        least, most = r.choice([(-within, within)] * 4 + [
+            (0, within), (-within, 0), (-1, 2 * within), (2, 2 + within), (-4 - within, -4)])
+        text = f'"{within}ms"' if least == -most else f'{{ "{least}ms", "{most}ms" }}'
+        return left.then(f'{name}(OTHER, {{ within = {text} }})', lambda *i: law_model.Join(
+            *i, meet=lambda a, b: least <= b.time - a.time <= most, keeps=keeps),
             right, kind="pairs", number=False, order="none", **SHUFFLED)
+    make.__name__ = name
     return make
 
 

@@ -58,6 +58,9 @@ int join_keep_init(struct join_keep *k, struct stage_chunk *c, uint32_t keys_max
         .memory_bytes = failpoint_limit("TIDEMILL_TEST_JOIN_BYTES", LIMIT_STATE_VALUE_BYTES_MAX),
         .kept_bytes_max = failpoint_limit("TIDEMILL_TEST_JOIN_KEPT_BYTES", JOIN_KEPT_BYTES_MAX),
     };
+    uint32_t left = c->stage->is_mirrored ? 1 : 0;
+    k->life_ms[left] = k->within_ms - (double)settings_count_or_zero(s, "left_less_ms");
+    k->life_ms[1 - left] = k->within_ms - (double)settings_count_or_zero(s, "right_less_ms");
     struct value_life life = join_keep_life(c->stage, c->task);
     state_values_init(&k->values, c, &join_value_type, keys_max);
     buffer_init(&k->value, LIMIT_STATE_VALUE_BYTES_MAX * 3);
@@ -89,14 +92,16 @@ void join_keep_forget(struct join_keep *k)
 static void adopt_within(struct join_keep *k)
 {
     struct join_header *h = &k->header;
-    k->longer_ms = h->within_ms < 0 || k->within_ms < 0 ? 0 : k->within_ms - h->within_ms;
+    bool has_lives = h->within_ms >= 0 && k->within_ms >= 0;
+    k->longer_ms[0] = has_lives ? k->life_ms[0] - h->within_ms - fmin(h->skew_ms, 0) : 0;
+    k->longer_ms[1] = has_lives ? k->life_ms[1] - h->within_ms + fmax(h->skew_ms, 0) : 0;
     h->within_ms = k->within_ms;
-    if (k->longer_ms == 0) {
+    h->skew_ms = k->life_ms[0] - k->life_ms[1];
+    if (k->longer_ms[0] == 0 && k->longer_ms[1] == 0) {
         return;
     }
-    h->closed_ms += k->longer_ms;
     for (uint32_t i = 0; i < h->part_count; i++) {
-        h->parts[i].last_ms += k->longer_ms;
+        h->parts[i].last_ms += k->longer_ms[h->parts[i].side];
         h->parts[i].is_stale = true;
     }
     k->is_changed = true;
@@ -135,16 +140,17 @@ bool join_keep_is_due(const struct join_keep *k)
  * Whether a record was still kept at the end of the previous epoch. Inner joins do not visit a key
  * each time that one of its records expires.
  */
-static bool is_open(const struct join_keep *k, double until_ms)
+static bool is_open(const struct join_keep *k, uint8_t side, double until_ms)
 {
     bool gives_lonely = k->gives_lonely[0] || k->gives_lonely[1];
-    return until_ms > k->header.closed_ms && (gives_lonely || until_ms > k->before_ms);
+    return until_ms > k->header.closed_ms + k->longer_ms[side] &&
+           (gives_lonely || until_ms > k->before_ms);
 }
 
 /* The epoch spills only records that are still kept. */
 static bool is_part_open(const struct join_keep *k, const struct join_part *p)
 {
-    return p->is_spilled || is_open(k, p->last_ms);
+    return p->is_spilled || is_open(k, p->side, p->last_ms);
 }
 
 static void add(struct join_keep *k, const struct join_record *r)
@@ -171,8 +177,8 @@ int join_keep_next(const struct join_keep *k, struct join_reading *r, struct err
     int rc = 0;
     while ((rc = join_record_next(r->bytes, &r->at, &r->record, e)) == 1) {
         r->record.part = r->part;
-        r->record.until_ms += is_spilled ? 0 : k->longer_ms;
-        if (is_spilled || is_open(k, r->record.until_ms)) {
+        r->record.until_ms += is_spilled ? 0 : k->longer_ms[r->record.side];
+        if (is_spilled || is_open(k, r->record.side, r->record.until_ms)) {
             break;
         }
     }
@@ -209,7 +215,7 @@ bool join_keep_may_meet(const struct join_keep *k, const struct join_part *p,
 
 bool join_keep_is_part_due(const struct join_keep *k, const struct join_part *p)
 {
-    bool may_end = k->is_end && is_later(k, p->last_ms) && !is_open(k, p->least_ms);
+    bool may_end = k->is_end && is_later(k, p->last_ms) && !is_open(k, p->side, p->least_ms);
     return (p->lonely_ms <= k->reach_ms || may_end || p->is_stale) && is_part_open(k, p);
 }
 
@@ -247,7 +253,7 @@ int join_keep_load(struct join_keep *k, const struct join_coming *coming, struct
                        k->header.loose.size}; /* bytes in parts with expired records, and without */
     for (uint32_t i = 0; i < k->header.part_count; i++) {
         const struct join_part *p = &k->header.parts[i];
-        needed[is_open(k, p->least_ms)] += is_needed(k, i, coming) ? p->size : 0;
+        needed[is_open(k, p->side, p->least_ms)] += is_needed(k, i, coming) ? p->size : 0;
     }
     k->is_paged = needed[1] > k->memory_bytes || needed[0] + needed[1] > 2 * k->memory_bytes;
     int rc = 0;
@@ -543,6 +549,15 @@ static struct slice pack_header(struct join_keep *k, bool has_loose, double clos
     return buffer_slice(&k->value);
 }
 
+/* An inner join keeps an expiring entry for within_ms after its latest record. That is too long if
+ * this record is of the side with the shorter life. */
+static bool would_linger(const struct join_keep *k, const struct join_part loose[2])
+{
+    uint8_t shorter = k->life_ms[0] < k->life_ms[1] ? 0 : 1;
+    return k->life_ms[shorter] < k->within_ms && !k->gives_lonely[0] && !k->gives_lonely[1] &&
+           loose[shorter].to_ms > loose[1 - shorter].to_ms;
+}
+
 /*
  * Keep the key as an expiring entry, if it is fit for that.
  * @param size  of its records. @return false: it goes to STATE
@@ -552,7 +567,7 @@ static bool keep_expiring(struct join_keep *k, const struct join_part loose[2], 
 {
     double last_ms = ceil(fmax(loose[0].last_ms, loose[1].last_ms));
     if (k->exists || k->within_ms < 0 || loose[0].count + loose[1].count > EXPIRING_RECORDS_MAX ||
-        size > VALUE_OFFERED_BYTES_MAX || last_ms > (double)TIME_MAX) {
+        size > VALUE_OFFERED_BYTES_MAX || last_ms > (double)TIME_MAX || would_linger(k, loose)) {
         return false;
     }
     bool is_changed = k->is_changed || size != k->header.loose.size;
@@ -634,7 +649,8 @@ int join_keep_end(struct join_keep *k, struct error *e)
         note_end(k);
     }
     bool is_by_clock = k->sure_ms < k->reach_ms;
-    double closed_ms = is_by_clock ? fmax(k->header.closed_ms, k->due_ms) : k->due_ms;
+    double was_closed_ms = k->header.closed_ms + fmin(k->longer_ms[0], k->longer_ms[1]);
+    double closed_ms = is_by_clock ? fmax(was_closed_ms, k->due_ms) : k->due_ms;
     int rc = renew_parts(k, e);
     struct join_part loose[] = {no_part(0), no_part(1)};
     collect(k, &loose[0], JOIN_LOOSE, NULL);

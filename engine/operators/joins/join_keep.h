@@ -54,9 +54,11 @@ struct join_coming {
 struct join_keep {
     struct stage_chunk *c;
     bool gives_lonely[2]; /**< by side: a record without a match is given alone */
-    double within_ms;     /**< below 0: each left record has its own end time */
-    double before_ms;     /**< the watermark before the epoch */
-    double sure_ms;       /**< the least possible watermark after the epoch */
+    double within_ms;     /**< the larger of life_ms; below 0: each left has its own end time */
+    /** By side: how much later than a record its partner may be. One of them may be below 0. */
+    double life_ms[2];
+    double before_ms; /**< the watermark before the epoch */
+    double sure_ms;   /**< the least possible watermark after the epoch */
     /**
      * The highest possible watermark. The clock moves the watermark only to records that are given
      * alone.
@@ -78,11 +80,11 @@ struct join_keep {
     bool exists; /**< it is stored, and is no expiring entry */
     struct join_header header;
     struct join_list_of_side sides[2];
-    double longer_ms; /**< by which `within` has grown since its records were written */
-    size_t bytes;     /**< of its loose records, and of the parts and new records that stay */
-    double passed_ms; /**< the least `until` of the records that join_keep_pass has dropped */
-    bool is_listed;   /**< it is in a list that has not come, at header.indexed_ms */
-    bool is_changed;  /**< the header must be written */
+    double longer_ms[2]; /**< by side: how life_ms has grown since its records were written */
+    size_t bytes;        /**< of its loose records, and of the parts and new records that stay */
+    double passed_ms;    /**< the least `until` of the records that join_keep_pass has dropped */
+    bool is_listed;      /**< it is in a list that has not come, at header.indexed_ms */
+    bool is_changed;     /**< the header must be written */
     bool is_paged;
     const struct join_part *visited; /**< or NULL */
     uint32_t pieces[2];              /**< by side: parts that the epoch has added */

@@ -11,6 +11,7 @@
 #define FORM_UNTIMED 2 /* of 0.2.0: its parts lack from_ms and to_ms */
 #define FORM         3
 #define FORM_LONG    4 /* the count of its parts is a u32 before them, and each has its piece */
+#define FORM_SKEWED  5 /* as FORM_LONG, with skew_ms after that count */
 
 #define RECORD_HEADER_BYTES 21
 #define HEADER_BYTES        26
@@ -157,7 +158,10 @@ void join_header_add_part(struct join_header *h, struct join_part part)
 int join_header_read(struct slice value, struct join_header *h, struct error *e)
 {
     int form = value.size >= HEADER_BYTES ? value.data[0] : 0;
-    size_t at = HEADER_BYTES + (form == FORM_LONG ? sizeof(uint32_t) : 0);
+    bool is_skewed = form == FORM_SKEWED;
+    form = is_skewed ? FORM_LONG : form;
+    size_t at = HEADER_BYTES + (form == FORM_LONG ? sizeof(uint32_t) : 0) +
+                (is_skewed ? sizeof(double) : 0);
     if (form < FORM_UNTIMED || form > FORM_LONG || value.size < at) {
         return damaged(e);
     }
@@ -172,6 +176,7 @@ int join_header_read(struct slice value, struct join_header *h, struct error *e)
     h->indexed_ms = bytes_get_u64(value.data + 1);
     h->closed_ms = bytes_get_double(value.data + 9);
     h->within_ms = bytes_get_double(value.data + 18);
+    h->skew_ms = is_skewed ? bytes_get_double(value.data + at - sizeof(double)) : 0;
     for (h->part_count = 0; h->part_count < count; at += part_bytes) {
         join_header_add_part(h, get_part(value.data + at, form));
     }
@@ -182,17 +187,19 @@ int join_header_read(struct slice value, struct join_header *h, struct error *e)
 int join_header_add(struct buffer *b, const struct join_header *h)
 {
     char bytes[LONG_PART_BYTES];
-    bool is_long = h->part_count > SHORT_PARTS_MAX;
+    bool is_skewed = h->skew_ms != 0;
+    bool is_long = is_skewed || h->part_count > SHORT_PARTS_MAX;
     for (uint32_t i = 0; i < h->part_count && !is_long; i++) {
         is_long = h->parts[i].piece > 0;
     }
-    bytes[0] = is_long ? FORM_LONG : FORM;
+    bytes[0] = is_skewed ? FORM_SKEWED : is_long ? FORM_LONG : FORM;
     bytes_put_u64(bytes + 1, h->indexed_ms);
     put_double(bytes + 9, h->closed_ms);
     bytes[17] = (char)(is_long ? 0 : h->part_count);
     put_double(bytes + 18, h->within_ms);
     int rc = buffer_append(b, bytes, HEADER_BYTES);
     rc = rc == 0 && is_long ? bytes_add_u32(b, h->part_count) : rc;
+    rc = rc == 0 && is_skewed ? bytes_add_u64(b, double_bits(h->skew_ms)) : rc;
     for (uint32_t i = 0; i < h->part_count && rc == 0; i++) {
         put_part(bytes, &h->parts[i]);
         rc = buffer_append(b, bytes, is_long ? LONG_PART_BYTES : PART_BYTES);

@@ -71,7 +71,8 @@ struct join_part {
 struct join_header {
     uint64_t indexed_ms; /**< when the key is marked next */
     double closed_ms;    /**< records until then are gone, though a part may still have them */
-    double within_ms;    /**< used to compute the records' `until`; below 0: no `within` */
+    double within_ms;    /**< how long a record is kept at most; below 0: no `within` */
+    double skew_ms;      /**< how much longer a left record is kept than a right one */
     uint32_t part_count;
     uint32_t part_capacity;
     struct join_part *parts; /**< the oldest first */

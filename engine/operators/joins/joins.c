@@ -91,16 +91,16 @@ static bool meet(const struct joins *w, const struct join_record *left,
 {
     double ahead = right->time_ms - left->time_ms;
     return is_by_time(w) ? ahead >= 0 && right->time_ms <= left->until_ms - 1
-                         : ahead <= w->keep.within_ms && ahead >= -w->keep.within_ms;
+                         : ahead <= w->keep.life_ms[0] && ahead >= -w->keep.life_ms[1];
 }
 
 /* Returns a range with all records that `r` can meet, 1 ms wider since sums may be rounded. */
 static struct join_reach reach_of(const struct joins *w, const struct join_record *r)
 {
-    double within_ms = w->keep.within_ms + 1;
+    const double *life_ms = w->keep.life_ms;
     if (!is_by_time(w)) {
-        return (struct join_reach){r->time_ms - within_ms, r->time_ms + within_ms,
-                                   -(double)INFINITY};
+        return (struct join_reach){r->time_ms - life_ms[1 - r->side] - 1,
+                                   r->time_ms + life_ms[r->side] + 1, -(double)INFINITY};
     }
     return r->side == 0 ? (struct join_reach){r->time_ms, r->until_ms, -(double)INFINITY}
                         : (struct join_reach){-(double)INFINITY, r->time_ms, r->time_ms};

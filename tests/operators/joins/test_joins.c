@@ -88,15 +88,15 @@ static void make_events(struct event *events, uint64_t seed, uint32_t keys)
     }
 }
 
-/* @param within  0: a left record meets right ones until 40 ms later */
-static bool are_near(const struct event *l, const struct event *r, int within)
+/* @param within  the least and the most by which the right record is later */
+static bool are_near(const struct event *l, const struct event *r, const int within[2])
 {
     bool is_pair = l->side == 0 && r->side == 1 && l->key == r->key;
     int ahead = r->time - l->time;
-    return is_pair && (within > 0 ? abs(ahead) <= within : ahead >= 0 && ahead <= 40);
+    return is_pair && ahead >= within[0] && ahead <= within[1];
 }
 
-static void compare(struct job_world *j, const char *join, int within, const bool keeps[2])
+static void compare(struct job_world *j, const char *join, const int within[2], const bool keeps[2])
 {
     char script[1000];
     struct event events[RECORDS];
@@ -132,20 +132,45 @@ static void compare(struct job_world *j, const char *join, int within, const boo
 
 static void an_inner_join_gives_each_pair_once(void **state)
 {
-    compare(*state, "join(side(1), {within = '30ms'})", 30, (bool[]){false, false});
+    compare(*state, "join(side(1), {within = '30ms'})", (int[]){-30, 30}, (bool[]){false, false});
 }
 
 static void a_join_until_a_time_does_too(void **state)
 {
     compare(*state,
-            "join(side(1), {within = 'forever', until_time = function(v) return v[3] + 40 end})", 0,
-            (bool[]){false, false});
+            "join(side(1), {within = 'forever', until_time = function(v) return v[3] + 40 end})",
+            (int[]){0, 40}, (bool[]){false, false});
 }
 
 static void an_outer_join_gives_what_met_none(void **state)
 {
-    compare(*state, "left_outer_join(side(1), {within = '20ms'})", 20, (bool[]){true, false});
-    compare(*state, "full_outer_join(side(1), {within = '7ms'})", 7, (bool[]){true, true});
+    compare(*state, "left_outer_join(side(1), {within = '20ms'})", (int[]){-20, 20},
+            (bool[]){true, false});
+    compare(*state, "full_outer_join(side(1), {within = '7ms'})", (int[]){-7, 7},
+            (bool[]){true, true});
+}
+
+static void the_sides_may_have_different_lives(void **state)
+{
+    compare(*state, "join(side(1), {within = {'0s', '30ms'}})", (int[]){0, 30},
+            (bool[]){false, false});
+    compare(*state, "full_outer_join(side(1), {within = {'-40ms', '-15ms'}})", (int[]){-40, -15},
+            (bool[]){true, true});
+}
+
+static void the_side_with_the_shorter_life_leaves_the_store_first(void **state)
+{
+    struct job_world *j = *state;
+    char script[1000];
+    snprintf(script, sizeof script, STREAMS "side(0):join(side(1), {within = {'0s', '1d'}})" SHOW,
+             0);
+    job_make(j, script);
+    j->watermark_ms = 30;
+    job_epoch(j, "[[1,1,30,1]]");
+    assert_int_not_equal(count_stored(j), 0);
+    j->watermark_ms = 5 * 60 * 1000;
+    job_epoch(j, "[]");
+    assert_int_equal(count_stored(j), 0);
 }
 
 static void what_expires_in_its_epoch_is_not_stored(void **state)
@@ -171,6 +196,10 @@ TEST_SUITE()
         cmocka_unit_test_setup_teardown(a_join_until_a_time_does_too, job_begin_test, job_end_test),
         cmocka_unit_test_setup_teardown(an_outer_join_gives_what_met_none, job_begin_test,
                                         job_end_test),
+        cmocka_unit_test_setup_teardown(the_sides_may_have_different_lives, job_begin_test,
+                                        job_end_test),
+        cmocka_unit_test_setup_teardown(the_side_with_the_shorter_life_leaves_the_store_first,
+                                        job_begin_test, job_end_test),
         cmocka_unit_test_setup_teardown(what_expires_in_its_epoch_is_not_stored, job_begin_test,
                                         job_end_test),
     };

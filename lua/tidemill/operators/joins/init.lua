@@ -89,10 +89,12 @@ return {
          page = PAGE .. "#joins-in-time",
          options = {
             within = {
-               type = "duration", min = 0, forever = true,
+               type = "any", shape = "string|string[]",
                otherwise = 'times do not matter; with `until_time`, `"forever"`',
                help = "The largest difference in event time between a left and a right value, such "
-                  .. 'as `"10m"`. `"forever"` works only with `join`, and requires `until_time`.',
+                  .. 'as `"10m"`. A list such as `{ "0s", "10m" }` gives the least and the most by '
+                  .. 'which the right value is later. `"forever"` works only with `join`, and '
+                  .. "requires `until_time`.",
             },
             until_time = {
                type = "reader", shape = "string|fun(left: tidemill.Value): number",

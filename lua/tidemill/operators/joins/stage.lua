@@ -15,14 +15,21 @@ local timed_joins = require "tidemill.operators.state.timed_joins"
 local traced = require "tidemill.api.stages.traced"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
+local within_option = require "tidemill.operators.joins.within"
 
 local C = abi.C
 local type, error = type, error
 local NUMBER, RECORD = abi.NUMBER, abi.RECORD
 
+--- How long a record without a match may wait before it is emitted.
+local function longest_wait(lives, keeps_left, keeps_right)
+   return math.max(keeps_left and lives[1] or 0, keeps_right and lives[2] or 0, 0)
+end
+
 --- A join with {within =}. The operators join, left_outer_join and so on call this.
 local function join_in_time(stream, other, checked, name, keeps_left, keeps_right)
-   local within = options.finite(checked.within)
+   local lives = within_option.check(name, checked.within)
+   local within = lives and math.max(lives[1], lives[2])
    if within and checked.until_time then
       options.fail('%s: until_time needs within = "forever"', name)
    elseif not within and (keeps_left or keeps_right) then
@@ -33,11 +40,11 @@ local function join_in_time(stream, other, checked, name, keeps_left, keeps_righ
          .. "up to which the left record is kept", name)
    end
    local node = timed_joins.node(name, stream, other)
-   node.keyed, node.within, node.pairs_in_time = true, within, true
+   node.keyed, node.within, node.lives, node.pairs_in_time = true, within, lives, true
    node.fn = field_names.check_optional(name, checked.until_time)
    node.keeps_left, node.keeps_right = keeps_left, keeps_right
    node.joins_sides, node.drops_unmatched = true, not (keeps_left or keeps_right)
-   node.holds = (keeps_left or keeps_right) and within or 0
+   node.holds = longest_wait(lives, keeps_left, keeps_right)
    node.place_after = ">emitted" -- stores know the operators after a join by such a place
    return node
 end
@@ -115,7 +122,10 @@ local HEAD = {
 return {
    join_in_time = join_in_time,
    gives_changes = true,
-   lineage = traced.of_join,
+   lineage = function(t, node, left, right)
+      t:rule("within of each side", within_option.show(node.lives))
+      return traced.of_join(t, node, left, right)
+   end,
 
    describe = function(node)
       local readers = pair_order.readers(node)
@@ -123,6 +133,8 @@ return {
          has_state = true,
          settings = {
             within_ms = node.within or 0, is_by_time = not node.within,
+            left_less_ms = within_option.less(node.lives, 1),
+            right_less_ms = within_option.less(node.lives, 2),
             keeps_left = node.keeps_left, keeps_right = node.keeps_right,
             is_last = not next(readers) or nil, feeds_arrival = readers.arrival and true,
             feeds_time = readers.time and true,
@@ -135,7 +147,7 @@ return {
 
    gather = function(w, node, stage, input)
       panes.refuse_late(w, node, ("%s < %s.needed_ms"):format(w.time, w:table(stage, "pointer")))
-      local until_ms = ("%s + %d"):format(w.time, (node.within or 0) + 1)
+      local until_ms = ("%s + %d"):format(w.time, (node.lives and node.lives[input + 1] or 0) + 1)
       if input == 0 and not node.within then
          w:constant("check_until", check_until)
          w:add("local ends = %s(%s) check_until(ends)", w:function_of(node), w.value)
