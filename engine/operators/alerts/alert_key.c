@@ -35,20 +35,60 @@ static void fire(struct alert_key *k, uint64_t time_ms, struct alert_rows *rows)
     tell(k, (struct alert_row){.status = ALERT_FIRING, .time_ms = time_ms}, rows);
 }
 
+/* --- durations --- */
+
+static uint64_t silent_after(const struct alert_key *k, const struct alert_rules *r)
+{
+    return r->asks_silence ? k->silent_ms : r->silent_ms;
+}
+
+static uint64_t hold_of(const struct alert_key *k, const struct alert_rules *r)
+{
+    return r->asks_hold ? k->hold_ms : r->hold_ms;
+}
+
+/* From when `hold` counts, by a bad value. */
+static uint64_t since_by(const struct alert_key *k, const struct alert_rules *r,
+                         const struct alert_sample *s)
+{
+    return r->asks_since && s->answers.since_ms != ALERT_NEVER ? s->answers.since_ms : k->began_ms;
+}
+
+/* Whether a firing key has been bad for as long as a bad value demands. */
+static bool has_held(const struct alert_key *k, const struct alert_rules *r,
+                     const struct alert_sample *s, uint64_t time_ms)
+{
+    if (alert_holds_by_value(r) && s->verdict != VERDICT_BAD) {
+        return true; /* the functions have failed */
+    }
+    return since_by(k, r, s) + (r->asks_hold ? s->answers.hold_ms : r->hold_ms) <= time_ms;
+}
+
+/* A key that does not fall silent now keeps its state, since its function may change its mind. */
+static enum alert_status status_if_well(const struct alert_rules *r)
+{
+    return r->silent_ms > 0 || r->asks_silence ? ALERT_WELL : ALERT_UNKNOWN;
+}
+
+/* --- verdicts --- */
+
 /* Apply the verdict of the latest value to a key that neither fires nor is silent. */
 static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
                            struct alert_rows *rows)
 {
-    if (k->latest.verdict == VERDICT_BAD && k->status != ALERT_PENDING) {
+    if (k->latest.verdict == VERDICT_BAD) {
+        k->began_ms = k->status == ALERT_PENDING ? k->began_ms : k->last_ms;
         k->status = ALERT_PENDING;
-        k->since_ms = k->last_ms;
-    } else if (k->latest.verdict != VERDICT_BAD && k->latest.verdict != VERDICT_FAILED) {
+        k->since_ms = since_by(k, r, &k->latest);
+        k->hold_ms = k->latest.answers.hold_ms;
+    } else if (k->latest.verdict != VERDICT_FAILED) {
         k->status = ALERT_WELL;
     }
-    if (k->status == ALERT_PENDING && r->hold_ms == 0 && !r->is_withheld) {
+    bool waits = hold_of(k, r) > 0 || k->since_ms > time_ms || r->is_withheld;
+    if (k->status == ALERT_PENDING && !waits) {
         fire(k, time_ms, rows);
-    } else if (k->status == ALERT_WELL && r->silent_ms == 0) {
-        k->status = ALERT_UNKNOWN;
+    } else if (k->status == ALERT_WELL) {
+        k->status = status_if_well(r);
     }
 }
 
@@ -69,8 +109,8 @@ static uint64_t forget_due(const struct alert_key *k, const struct alert_rules *
 
 static uint64_t silence_due(const struct alert_key *k, const struct alert_rules *r)
 {
-    return r->silent_ms > 0 && k->status != ALERT_SILENT ? quiet_due(k, r, r->silent_ms)
-                                                         : ALERT_NEVER;
+    uint64_t for_ms = silent_after(k, r);
+    return for_ms > 0 && k->status != ALERT_SILENT ? quiet_due(k, r, for_ms) : ALERT_NEVER;
 }
 
 static uint64_t clear_due(const struct alert_key *k, const struct alert_rules *r)
@@ -100,7 +140,8 @@ uint64_t alert_due(const struct alert_key *k, const struct alert_rules *r)
     }
     uint64_t due_ms = end_due(k, r);
     if (k->status == ALERT_PENDING) {
-        return min_u64(due_ms, k->since_ms + r->hold_ms);
+        uint64_t hold_ms = hold_of(k, r);
+        return hold_ms == ALERT_FOREVER ? due_ms : min_u64(due_ms, k->since_ms + hold_ms);
     }
     bool repeats = r->repeat_ms > 0 && alert_is_active(k->status);
     return repeats ? min_u64(due_ms, k->told_ms + r->repeat_ms) : due_ms;
@@ -149,7 +190,7 @@ void alert_do_due(struct alert_key *k, const struct alert_rules *r, uint64_t tim
         tell(k, row, rows);
     } else if (due_ms == clear_due(k, r)) {
         resolve(k, CAUSE_CLEARED, time_ms, rows);
-        k->status = r->silent_ms == 0 ? ALERT_UNKNOWN : ALERT_WELL;
+        k->status = status_if_well(r);
     } else if (k->status == ALERT_PENDING) {
         fire(k, time_ms, rows);
     } else {
@@ -169,7 +210,11 @@ void alert_skip_repeats(struct alert_key *k, const struct alert_rules *r, uint64
 void alert_skip_time(struct alert_key *k, uint64_t until_ms)
 {
     k->last_ms = k->told_ms = k->good_ms = until_ms;
-    k->since_ms = alert_is_active(k->status) ? k->since_ms : until_ms;
+    if (!alert_is_active(k->status)) {
+        bool has_own_since = k->status == ALERT_PENDING && k->since_ms != k->began_ms;
+        k->since_ms = has_own_since ? k->since_ms : until_ms;
+        k->began_ms = until_ms;
+    }
 }
 
 /* --- records --- */
@@ -186,8 +231,10 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
     k->latest = *s;
     k->last_ms = time_ms;
     k->is_awaited = false;
+    k->silent_ms = s->answers.silent_ms;
     /* Time goes back after --reset-time, and after a record that was ahead at the end of a run. */
     k->since_ms = min_u64(k->since_ms, time_ms);
+    k->began_ms = min_u64(k->began_ms, time_ms);
     k->told_ms = min_u64(k->told_ms, time_ms);
     k->good_ms = k->is_clearing ? min_u64(k->good_ms, time_ms) : time_ms;
     k->is_clearing = k->status == ALERT_FIRING && s->verdict == VERDICT_GOOD;
@@ -195,6 +242,10 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
         resolve(k, CAUSE_BACK, time_ms, rows);
     } else if (k->is_clearing && r->clear_ms == 0) {
         resolve(k, CAUSE_CLEARED, time_ms, rows);
+    } else if (k->status == ALERT_FIRING && alert_holds_by_value(r) &&
+               !has_held(k, r, s, time_ms)) {
+        resolve(k, CAUSE_CHANGED, time_ms, rows);
+        k->status = ALERT_PENDING;
     }
     if (k->status != ALERT_FIRING) {
         follow_verdict(k, r, time_ms, rows);
@@ -205,7 +256,8 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
 
 bool alert_stays_silent(const struct alert_key *k, const struct alert_rules *r, uint64_t time_ms)
 {
-    return k->status == ALERT_SILENT && r->silent_ms > 0 && k->last_ms + r->silent_ms <= time_ms;
+    uint64_t for_ms = silent_after(k, r);
+    return k->status == ALERT_SILENT && for_ms > 0 && k->last_ms + for_ms <= time_ms;
 }
 
 static bool has_condition(const struct alert_key *k, const struct alert_rules *r)
@@ -220,12 +272,16 @@ static bool has_condition(const struct alert_key *k, const struct alert_rules *r
 void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
                        struct alert_rows *rows)
 {
+    if (k->latest.verdict != VERDICT_FAILED) {
+        k->silent_ms = k->latest.answers.silent_ms;
+    }
     if (k->status == ALERT_UNKNOWN || alert_stays_silent(k, r, time_ms)) {
         return;
     }
     k->latest.verdict = k->is_awaited ? VERDICT_GOOD : k->latest.verdict;
     bool goes_on = k->status == ALERT_FIRING && has_condition(k, r);
-    if (goes_on && k->since_ms + r->hold_ms <= time_ms) {
+    bool is_by_latest = k->latest.verdict == VERDICT_BAD || k->latest.verdict == VERDICT_FAILED;
+    if (goes_on && has_held(k, r, is_by_latest ? &k->latest : &k->bad, time_ms)) {
         if (k->latest.verdict == VERDICT_BAD) {
             become(k, ALERT_FIRING);
         }

@@ -20,7 +20,8 @@
 #include "pipeline/flow/absence.h"
 
 #define ALERT_NEVER    UINT64_MAX
-#define ALERT_ROWS_MAX 2 /**< of one step */
+#define ALERT_ROWS_MAX 2                   /**< of one step */
+#define ALERT_FOREVER  ((uint64_t)1 << 53) /**< a `hold` that never ends: options.FOREVER */
 
 /** The store has these numbers, and operators/alerts/stage.lua has those of all three enums. */
 enum alert_status {
@@ -64,6 +65,18 @@ struct alert_rules {
     uint64_t unheard_from_ms;
     uint64_t unheard_until_ms;
     bool is_withheld; /**< the values may be of half a snapshot, so only a deadline fires a key */
+
+    /* The option is a function, so struct alert_answers has its values. */
+    bool asks_hold;
+    bool asks_since;
+    bool asks_silence;
+};
+
+/** What the script's functions give for a value, beside the verdict. */
+struct alert_answers {
+    uint64_t hold_ms;   /**< of a bad value, like the next */
+    uint64_t since_ms;  /**< ALERT_NEVER: `hold` counts from the first bad record */
+    uint64_t silent_ms; /**< 0: the key does not fall silent */
 };
 
 /** A value of a key. */
@@ -73,17 +86,21 @@ struct alert_sample {
     int64_t end_ms;
     enum alert_verdict verdict;
     bool is_filled; /**< the window had no record */
+    struct alert_answers answers;
 };
 
 struct alert_key {
     enum alert_status status;
-    uint64_t last_ms;  /**< of its latest record; or since when it is awaited */
-    uint64_t since_ms; /**< as in rows; of a pending key, too */
-    uint64_t told_ms;  /**< of its latest row */
-    uint64_t good_ms;  /**< with is_clearing: of the first record in the run of good ones */
+    uint64_t last_ms;   /**< of its latest record; or since when it is awaited */
+    uint64_t since_ms;  /**< as in rows; of a pending key, too */
+    uint64_t told_ms;   /**< of its latest row */
+    uint64_t good_ms;   /**< with is_clearing: of the first record in the run of good ones */
+    uint64_t began_ms;  /**< pending or firing: of the first record in the run of bad ones */
+    uint64_t hold_ms;   /**< pending, with asks_hold: the answer for its latest value */
+    uint64_t silent_ms; /**< with asks_silence: the answer for its latest value */
     struct alert_sample latest;
     bool is_listed;
-    bool is_awaited;  /**< `latest` is nil, and no function may get it */
+    bool is_awaited;  /**< `latest` is nil, and only the function of silent_after may get it */
     bool is_clearing; /**< the key fires, and waits for the end of clear_hold */
     bool is_between;  /**< the key fires though `when` is false */
     /** With is_between: the latest bad value, unless that is too large to keep. */
@@ -107,6 +124,12 @@ struct alert_rows {
 static inline bool alert_is_active(enum alert_status status)
 {
     return status == ALERT_FIRING || status == ALERT_SILENT;
+}
+
+/** Whether a value says when the key's `hold` ends, which may be before the value has come. */
+static inline bool alert_holds_by_value(const struct alert_rules *r)
+{
+    return r->asks_hold || r->asks_since;
 }
 
 /** Returns the time of the key's next deadline, or ALERT_NEVER. */
@@ -137,7 +160,7 @@ void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_
 void alert_forget(struct alert_key *k, enum alert_cause cause, uint64_t time_ms,
                   struct alert_rows *rows);
 
-/** Whether alert_judge_again leaves the key silent, and so needs no verdicts. */
+/** Whether the key is silent, and its `silent_after` has passed. */
 bool alert_stays_silent(const struct alert_key *k, const struct alert_rules *r, uint64_t time_ms);
 /** Skip the repeats before `until_ms`, but not past the key's other deadlines. */
 void alert_skip_repeats(struct alert_key *k, const struct alert_rules *r, uint64_t until_ms);

@@ -10,8 +10,10 @@ enum {
     IS_LISTED = 16,
     IS_AWAITED = 32,
     IS_CLEARING = 64,
-    FLAGS_END = 128
+    HAS_EXTRAS = 128
 };
+
+enum extra { EXTRA_BEGAN, EXTRA_HOLD, EXTRA_SILENT, EXTRA_COUNT };
 
 const struct value_type alert_value_type = {.indexed_at = 2 + 3 * sizeof(uint64_t),
                                             .keys_recur = true};
@@ -35,13 +37,27 @@ static bool read_sample(struct reader *in, uint8_t flags, struct alert_sample *s
     return s->value.size > 0;
 }
 
+static bool read_extras(struct reader *in, uint8_t flags, struct alert_key *k)
+{
+    k->began_ms = k->since_ms;
+    if ((flags & HAS_EXTRAS) == 0) {
+        return true;
+    }
+    uint64_t *const extras[EXTRA_COUNT] = {&k->began_ms, &k->hold_ms, &k->silent_ms};
+    uint8_t bits = reader_u8(in);
+    for (int i = 0; i < EXTRA_COUNT; i++) {
+        *extras[i] = (bits >> i & 1) != 0 ? reader_u64(in) : *extras[i];
+    }
+    return bits >> EXTRA_COUNT == 0;
+}
+
 int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e)
 {
     struct reader in = reader_of(bytes);
     uint8_t status = reader_u8(&in);
     uint8_t flags = reader_u8(&in);
     *s = (struct alert_state){.key.status = status, .is_by_clock = (flags & IS_BY_CLOCK) != 0};
-    if (status == ALERT_UNKNOWN || status > ALERT_SILENT || flags >= FLAGS_END) {
+    if (status == ALERT_UNKNOWN || status > ALERT_SILENT) {
         return damaged(e);
     }
     s->key.is_between = (flags & IS_BETWEEN) != 0;
@@ -54,7 +70,7 @@ int alert_state_read(struct slice bytes, struct alert_state *s, struct error *e)
     (void)reader_u64(&in);
     s->offset_ms = s->is_by_clock ? (int64_t)reader_u64(&in) : 0;
     s->key.good_ms = s->key.is_clearing ? reader_u64(&in) : 0;
-    bool is_whole = read_sample(&in, flags, &s->key.latest) &&
+    bool is_whole = read_extras(&in, flags, &s->key) && read_sample(&in, flags, &s->key.latest) &&
                     ((flags & HAS_BAD) == 0 || read_sample(&in, flags, &s->key.bad));
     return is_whole && !in.failed && reader_left(&in) == 0 ? 0 : damaged(e);
 }
@@ -70,14 +86,34 @@ static int add_sample(struct buffer *into, int flags, const struct alert_sample 
     return rc == 0 ? bytes_add_string(into, s->value.data, s->value.size) : rc;
 }
 
+static int extras_of(const struct alert_key *k)
+{
+    bool has_began = k->status == ALERT_PENDING || k->status == ALERT_FIRING;
+    return (has_began && k->began_ms != k->since_ms) << EXTRA_BEGAN |
+           (k->status == ALERT_PENDING && k->hold_ms > 0) << EXTRA_HOLD |
+           (k->silent_ms > 0) << EXTRA_SILENT;
+}
+
+static int add_extras(struct buffer *into, int bits, const struct alert_key *k)
+{
+    const uint64_t extras[EXTRA_COUNT] = {k->began_ms, k->hold_ms, k->silent_ms};
+    int rc = bytes_add_u8(into, (uint8_t)bits);
+    for (int i = 0; i < EXTRA_COUNT && rc == 0; i++) {
+        rc = (bits >> i & 1) != 0 ? bytes_add_u64(into, extras[i]) : 0;
+    }
+    return rc;
+}
+
 void alert_state_write(const struct alert_state *s, struct buffer *into)
 {
     const struct alert_key *k = &s->key;
     bool has_bad = k->bad.value.size > 0 &&
                    k->bad.value.size + k->latest.value.size <= LIMIT_STATE_VALUE_BYTES_MAX;
-    int flags = (s->is_by_clock ? IS_BY_CLOCK : 0) | (k->is_between ? IS_BETWEEN : 0) |
-                (has_bad ? HAS_BAD : 0) | (k->is_listed ? IS_LISTED : 0) |
-                (k->is_awaited ? IS_AWAITED : 0) | (k->is_clearing ? IS_CLEARING : 0) |
+    int extras = extras_of(k);
+    int flags = (extras != 0 ? HAS_EXTRAS : 0) | (s->is_by_clock ? IS_BY_CLOCK : 0) |
+                (k->is_between ? IS_BETWEEN : 0) | (has_bad ? HAS_BAD : 0) |
+                (k->is_listed ? IS_LISTED : 0) | (k->is_awaited ? IS_AWAITED : 0) |
+                (k->is_clearing ? IS_CLEARING : 0) |
                 (k->latest.end_ms != 0 || k->bad.end_ms != 0 ? HAS_WINDOWS : 0);
     char head[2 + 5 * sizeof(uint64_t)] = {(char)k->status, (char)flags};
     const uint64_t numbers[] = {k->last_ms, k->since_ms, k->told_ms, 0, (uint64_t)s->offset_ms};
@@ -87,6 +123,7 @@ void alert_state_write(const struct alert_state *s, struct buffer *into)
     buffer_clear(into);
     int rc = buffer_append(into, head, sizeof head - (s->is_by_clock ? 0 : sizeof(uint64_t)));
     rc = rc == 0 && k->is_clearing ? bytes_add_u64(into, k->good_ms) : rc;
+    rc = rc == 0 && extras != 0 ? add_extras(into, extras, k) : rc;
     rc = rc == 0 ? add_sample(into, flags, &k->latest) : rc;
     rc = rc == 0 && has_bad ? add_sample(into, flags, &k->bad) : rc;
     check(rc == 0);

@@ -2,10 +2,12 @@
  * The stored form of an alert.
  *
  *     a key      status u8, flags u8, last u64, since u64, told u64, the type's u64, [offset u64],
- *                [good u64], the latest sample, [the latest bad sample]
+ *                [good u64], [extras], the latest sample, [the latest bad sample]
  *     flags      1: its times are the steady clock's, and the offset follows; 2: is_between;
  *                4: the bad sample follows; 8: the samples have windows; 16: is_listed;
- *                32: is_awaited; 64: is_clearing, and `good` follows
+ *                32: is_awaited; 64: is_clearing, and `good` follows; 128: the extras follow
+ *     extras     a u8 with a bit for each u64 that follows: began, if it is not `since`; hold and
+ *                silent, if they are not 0
  *     a sample   [start u64, end u64, is_filled u8], msgpack as a string
  *     the list   of a shard, in AREA_INDEX: the keys that fire or are silent, by their `since`
  *     a note     of a shard: struct alert_note

@@ -1,13 +1,12 @@
 /*
  * alert: C runs each key's state machine (alert_key.h). Lua only judges values, and gets the
- * rows. Without `when`, no value becomes a Lua value unless it is in a row.
+ * rows. Without functions, no value becomes a Lua value unless it is in a row.
  *
  *     shuffles ─► held.h, with event time ─┐
  *     keys whose time has come ────────────┼─by key─► verdicts ─► alert_key.h ─► rows
  *     all keys, after a change ────────────┘          (a loop)         └─► state delta
  *
- * A verdict depends on no state, so one loop judges many values at once, and a value for which a
- * function fails is just left out.
+ * A value for which a function fails (alert_judge.h) is just left out.
  *
  * The keys of the option `keys` (alert_roster.h) are read only after a change. Each gets a state
  * then, and keeps it while it is listed.
@@ -17,6 +16,7 @@
 #include "base/check.h"
 #include "base/min_max.h"
 #include "operators/alerts/alert_form.h"
+#include "operators/alerts/alert_judge.h"
 #include "operators/alerts/alert_question.h"
 #include "operators/alerts/alert_roster.h"
 #include "operators/alerts/alert_store.h"
@@ -54,7 +54,6 @@ struct alerts {
     struct stage_chunk *c;
     struct alert_rules rules;
     struct alert_moment at;
-    bool has_when;
     bool has_states; /* in the store */
     bool is_changed; /* all keys are judged again */
     struct alert_note note;
@@ -71,7 +70,7 @@ struct alerts {
     uint32_t record_count;
     struct arena arena;
 
-    struct alert_sample *asked[STAGE_CHUNK_GROUPS_MAX]; /* by group */
+    struct alert_judge judge;
     struct buffer value;
     struct buffer carried_key; /* of a key whose records continue after a flush */
     struct buffer carried_state;
@@ -80,8 +79,12 @@ struct alerts {
 static uint64_t judged_by(const struct graph_stage *stage, const struct stage_task *t)
 {
     const struct settings *s = &stage->settings;
-    bool reads_tables = settings_flag(s, "has_when") || settings_count_or_zero(s, "keys_table") > 0;
+    bool reads_tables =
+        settings_flag(s, "has_functions") || settings_count_or_zero(s, "keys_table") > 0;
+    /* The times of `since` are the machine's, so their deadlines move when its clock jumps. */
+    bool follows_jumps = stage->event_count == 0 && settings_flag(s, "asks_since");
     return t->script_hash + (reads_tables ? t->tables_hash : 0) +
+           (follows_jumps ? (uint64_t)t->clock_offset_ms : 0) +
            settings_count_or_zero(s, "keys_hash") + settings_count_or_zero(s, "slide_ms");
 }
 
@@ -93,34 +96,20 @@ static bool is_withdrawal(const struct record *r)
 
 /* --- verdicts --- */
 
-static int run_verdicts(struct alerts *a, struct error *e)
-{
-    struct stage_chunk *c = a->c;
-    int rc = c->group_count > 0 ? stage_chunk_merge(c, e) : 0;
-    c->h->counts.heads[c->task->stage].elements += c->group_count; /* for the trial of a reload */
-    for (uint32_t i = 0; i < c->group_count; i++) {
-        a->asked[i]->verdict = (enum alert_verdict)c->h->chunk.groups[i].left;
-    }
-    stage_chunk_clear(c);
-    return rc;
-}
-
-/* Queue a sample for its verdict, which is set by the next run_verdicts. */
+/* Queue a sample for its verdict. */
 static int ask(struct alerts *a, struct watched *w, struct alert_sample *s, struct error *e)
 {
-    struct stage_chunk *c = a->c;
-    if (!a->has_when) {
-        s->verdict = VERDICT_GOOD;
-        return 0;
-    }
-    struct mill_cell cell = cell_of_msgpack(s->value);
-    a->asked[c->group_count] = s;
-    struct mill_group *g = stage_chunk_add_value(c, w->key, &cell, false);
-    g->ordinal = w->verdicts++;
-    g->start_ms = (double)s->start_ms;
-    g->end_ms = (double)s->end_ms;
-    g->changed = s->is_filled ? GROUP_FILLED : 0;
-    return stage_chunk_is_full(c) ? run_verdicts(a, e) : 0;
+    const struct alert_key *k = &w->state.key;
+    struct alert_asking who = {w->key, w->verdicts++, k->is_awaited && s == &k->latest};
+    return alert_judge_ask(&a->judge, &who, s, e);
+}
+
+/* For the few samples that are not known in advance. */
+static int ask_now(struct alerts *a, struct watched *w, struct alert_sample *s, struct error *e)
+{
+    int rc = stage_chunk_flush(a->c, e);
+    rc = rc == 0 ? ask(a, w, s, e) : rc;
+    return rc == 0 ? alert_judge_run(&a->judge, e) : rc;
 }
 
 static uint64_t time_of_change(const struct alerts *a, const struct alert_key *k)
@@ -144,8 +133,11 @@ static bool has_other_times(const struct alerts *a, const struct watched *w)
 static int ask_again(struct alerts *a, struct watched *w, struct error *e)
 {
     struct alert_key *k = &w->state.key;
-    if (k->status == ALERT_UNKNOWN || k->is_awaited || has_other_times(a, w) || is_unlisted(a, w) ||
-        alert_stays_silent(k, &a->rules, time_of_change(a, k))) {
+    if (k->status == ALERT_UNKNOWN || has_other_times(a, w) || is_unlisted(a, w)) {
+        return 0;
+    }
+    if (!a->rules.asks_silence &&
+        (k->is_awaited || alert_stays_silent(k, &a->rules, time_of_change(a, k)))) {
         return 0;
     }
     int rc = ask(a, w, &k->latest, e);
@@ -161,7 +153,7 @@ static int ask_all(struct alerts *a, struct error *e)
             rc = is_withdrawal(&a->records[i]) ? 0 : ask(a, w, &a->records[i].sample, e);
         }
     }
-    return rc == 0 ? run_verdicts(a, e) : rc;
+    return rc == 0 ? alert_judge_run(&a->judge, e) : rc;
 }
 
 /* --- rows --- */
@@ -197,8 +189,7 @@ static int give(struct alerts *a, struct watched *w, struct alert_rows *rows, st
 
 /* --- a key --- */
 
-/* The window after the key's latest one has no result, so its count is 0. Few keys come here, so
- * the verdict is not asked for in advance. */
+/* The window after the key's latest one has no result, so its count is 0. */
 static int take_empty_window(struct alerts *a, struct watched *w, uint64_t time_ms,
                              struct alert_rows *rows, struct error *e)
 {
@@ -209,9 +200,7 @@ static int take_empty_window(struct alerts *a, struct watched *w, uint64_t time_
         .end_ms = k->latest.end_ms + (int64_t)a->rules.slide_ms,
         .is_filled = true,
     };
-    int rc = stage_chunk_flush(a->c, e);
-    rc = rc == 0 ? ask(a, w, &zero, e) : rc;
-    rc = rc == 0 ? run_verdicts(a, e) : rc;
+    int rc = ask_now(a, w, &zero, e);
     if (zero.verdict == VERDICT_FAILED) {
         k->latest.is_filled = true; /* so that it is not asked for again */
     } else {
@@ -234,6 +223,9 @@ static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uin
     struct alert_key *k = &w->state.key;
     uint32_t repeats = 0;
     int rc = 0;
+    if (alert_holds_by_value(&a->rules)) {
+        earliest_ms = max_u64(earliest_ms, k->last_ms); /* the latest value may have been overdue */
+    }
     pass_leap(a, k, until_ms);
     for (uint64_t due_ms; rc == 0 && (due_ms = alert_due(k, &a->rules)) < until_ms;) {
         struct alert_rows rows;
@@ -256,6 +248,15 @@ static int pass_time(struct alerts *a, struct watched *w, uint64_t until_ms, uin
     return rc;
 }
 
+static int await_key(struct alerts *a, struct watched *w, uint64_t from_ms, struct error *e)
+{
+    struct alert_key *k = &w->state.key;
+    alert_await(k, from_ms);
+    int rc = a->rules.asks_silence ? ask_now(a, w, &k->latest, e) : 0;
+    k->silent_ms = k->latest.answers.silent_ms;
+    return rc;
+}
+
 static int follow_roster(struct alerts *a, struct watched *w, struct error *e)
 {
     struct alert_key *k = &w->state.key;
@@ -274,9 +275,9 @@ static int follow_roster(struct alerts *a, struct watched *w, struct error *e)
     if (k->status != ALERT_UNKNOWN || from_ms == ALERT_NEVER) {
         return 0;
     }
-    alert_await(k, from_ms);
-    return own_ms != ROSTER_WRONG_TIME
-               ? 0
+    int rc = await_key(a, w, from_ms, e);
+    return rc != 0 || own_ms != ROSTER_WRONG_TIME
+               ? rc
                : dead_letter_of_key(a->c->h, a->c->task->stage, w->key,
                                     "the column of keys_since has no time for this key, so it "
                                     "counts as empty; write a time such as 2024-05-01T12:00:00Z, "
@@ -306,24 +307,25 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
 {
     struct alert_rows rows = {.count = 0};
     const struct record *end = a->records + w->first + w->count;
+    bool is_in_order = !a->at.is_by_clock && !a->at.is_withheld;
+    bool may_be_overdue = is_in_order && alert_holds_by_value(&a->rules);
     int rc = 0;
     for (const struct record *r = a->records + w->first; r < end && rc == 0; r++) {
         if (r->sample.verdict == VERDICT_FAILED && !is_withdrawal(r)) {
             continue;
         }
-        rc = a->at.is_by_clock || a->at.is_withheld ? 0 : pass_time(a, w, r->time_ms, 0, e);
+        rc = is_in_order ? pass_time(a, w, r->time_ms, 0, e) : 0;
         if (is_withdrawal(r)) {
             bool is_listed = w->state.key.is_listed;
             alert_forget(&w->state.key, CAUSE_WITHDRAWN, r->time_ms, &rows);
-            if (is_listed) {
-                alert_await(&w->state.key, r->time_ms);
-            }
+            rc = rc == 0 && is_listed ? await_key(a, w, r->time_ms, e) : rc;
         } else {
             alert_take(&w->state.key, &a->rules, r->time_ms, &r->sample, &rows);
         }
         /* More records of that time may follow. */
         a->reached_ms = max_u64(a->reached_ms, r->time_ms);
         rc = rc == 0 ? give(a, w, &rows, e) : rc;
+        rc = rc == 0 && may_be_overdue ? pass_time(a, w, r->time_ms, 0, e) : rc;
     }
     return rc;
 }
@@ -593,6 +595,25 @@ static int run_shard(struct alerts *a, struct error *e)
     return rc;
 }
 
+static struct alert_rules rules_of(const struct settings *s, const struct alert_moment *at)
+{
+    return (struct alert_rules){
+        .hold_ms = settings_count_or_zero(s, "hold_ms"),
+        .clear_ms = settings_count_or_zero(s, "clear_ms"),
+        .silent_ms = settings_count_or_zero(s, "silent_ms"),
+        .repeat_ms = settings_count_or_zero(s, "repeat_ms"),
+        .forget_ms = settings_count_or_zero(s, "forget_ms"),
+        .slide_ms = settings_count_or_zero(s, "slide_ms"),
+        .pause = at->pause,
+        .unheard_from_ms = at->heard_ms,
+        .unheard_until_ms = at->is_by_clock ? at->due_ms : 0,
+        .is_withheld = at->is_withheld,
+        .asks_hold = settings_flag(s, "asks_hold"),
+        .asks_since = settings_flag(s, "asks_since"),
+        .asks_silence = settings_flag(s, "asks_silence"),
+    };
+}
+
 static int run(struct stage_chunk *c, struct error *e)
 {
     if (!c->task->is_due) {
@@ -601,14 +622,10 @@ static int run(struct stage_chunk *c, struct error *e)
     const struct settings *s = &c->stage->settings;
     struct alerts a = {
         .c = c,
-        .rules = {.hold_ms = settings_count_or_zero(s, "hold_ms"),
-                  .clear_ms = settings_count_or_zero(s, "clear_ms"),
-                  .silent_ms = settings_count_or_zero(s, "silent_ms"),
-                  .repeat_ms = settings_count_or_zero(s, "repeat_ms"),
-                  .forget_ms = settings_count_or_zero(s, "forget_ms"),
-                  .slide_ms = settings_count_or_zero(s, "slide_ms")},
         .at = alert_moment_of(c->stage, c->task),
-        .has_when = settings_flag(s, "has_when"),
+        .judge = {.c = c,
+                  .has_functions = settings_flag(s, "has_functions"),
+                  .has_answers = settings_flag(s, "has_answers")},
         .has_roster = alert_has_roster(c->stage),
         .keys = memory_alloc(KEYS_MAX * sizeof *a.keys),
         .records = memory_alloc(RECORDS_MAX * sizeof *a.records),
@@ -616,10 +633,8 @@ static int run(struct stage_chunk *c, struct error *e)
         .carried_key.max = LIMIT_KEY_BYTES_MAX + KIB,
         .carried_state.max = ALERT_STATE_BYTES_MAX,
     };
-    a.rules.pause = a.at.pause;
-    a.rules.is_withheld = a.at.is_withheld;
-    a.rules.unheard_from_ms = a.at.heard_ms;
-    a.rules.unheard_until_ms = a.at.is_by_clock ? a.at.due_ms : 0;
+    a.rules = rules_of(s, &a.at);
+    a.judge.offset_ms = a.at.offset_ms;
     state_values_init(&a.values, c, &alert_value_type, KEYS_MAX);
     int rc = run_shard(&a, e);
     stage_chunk_reach(c, a.at.is_by_clock ? 0 : (int64_t)a.reached_ms);

@@ -20,7 +20,10 @@ local HEAD = [[
 ---@meta tidemill
 
 --- A record, a key or a value of the script's own.
----@alias tidemill.Value any]]
+---@alias tidemill.Value any
+
+--- A whole number and a unit, such as "5m".
+---@alias tidemill.Duration string]]
 
 -- The server takes one module name from a file. All editions have the same methods.
 local ALIAS = [[

@@ -12,14 +12,17 @@ static struct alert_state state_of(bool is_by_clock, bool has_window, bool has_b
         .is_by_clock = is_by_clock,
         .offset_ms = is_by_clock ? -7 : 0,
     };
-    s.key.latest =
-        (struct alert_sample){{"\x05", 1}, has_window * 21, has_window * 31, 0, has_window};
+    s.key.latest = (struct alert_sample){
+        {"\x05", 1}, has_window * 21, has_window * 31, .is_filled = has_window};
     s.key.is_between = s.key.is_clearing = has_bad;
     s.key.good_ms = has_bad ? 25 : 0;
+    s.key.began_ms = has_window ? 0 : s.key.since_ms;
+    s.key.silent_ms = has_bad ? 40 : 0;
     s.key.is_listed = has_window;
     s.key.is_awaited = is_by_clock;
     if (has_bad) {
-        s.key.bad = (struct alert_sample){{"\xa1x", 2}, has_window * 11, has_window * 21, 0, false};
+        s.key.bad = (struct alert_sample){
+            {"\xa1x", 2}, has_window * 11, has_window * 21, .is_filled = false};
     }
     return s;
 }
@@ -47,6 +50,7 @@ static void a_state_is_read_as_it_was_written(void **unused)
         assert_true(read.is_by_clock == s.is_by_clock && read.offset_ms == s.offset_ms);
         assert_true(read.key.is_between == s.key.is_between);
         assert_true(read.key.is_clearing == s.key.is_clearing && read.key.good_ms == s.key.good_ms);
+        assert_true(read.key.began_ms == s.key.began_ms && read.key.silent_ms == s.key.silent_ms);
         assert_true(read.key.is_listed == s.key.is_listed);
         assert_true(read.key.is_awaited == s.key.is_awaited);
         assert_same_sample(&read.key.latest, &s.key.latest);

@@ -113,7 +113,7 @@ end
 ---@return boolean
 local function may_forget(before, checked)
    local is_known, value = zero_at(before)
-   if not is_known or checked.hold or checked.clear_hold then return false end
+   if not is_known or checked.hold or checked.since or checked.clear_hold then return false end
    is_known, value = try(checked.when, value)
    return is_known and not value
 end
@@ -176,7 +176,8 @@ end
 ---@param size number ms
 ---@param checked table
 local function follow_trailing(size, checked)
-   if math.max(checked.hold or 0, checked.clear_hold or 0) >= size then
+   local is_unknown = checked.since or type(checked.hold) == "function"
+   if is_unknown or math.max(checked.hold or 0, checked.clear_hold or 0) >= size then
       refuse(('over(%q) emits nothing when its window becomes empty, so a key may stay firing; '
          .. 'give the alert forget_after, with a duration or "forever"')
          :format(units.format_duration(size)))
@@ -218,7 +219,7 @@ function M.follow(before, checked)
    local stage = #stages == 1 and stages[1] or {}
    if before.windowed then
       follow_windows(before, stage, checked)
-   elseif stage.stage == "trailing" and not stage.half_life then
+   elseif stage.stage == "trailing" and stage.size and not stage.half_life then
       follow_trailing(stage.size, checked)
    end
 end

@@ -1,5 +1,6 @@
 local CONDITION = "string|fun(value: tidemill.Value, key: tidemill.Value, window: table): "
    .. "tidemill.Value"
+local DURATION = CONDITION:gsub("^string", "tidemill.Duration")
 
 return {
    summary = "Reports keys whose values stay bad, or that stop sending.",
@@ -51,8 +52,16 @@ return {
                      .. "and `forget_after`.",
                },
                hold = {
-                  type = "duration", min = 0, otherwise = '`"0s"`',
-                  help = "The key fires once `when` has been true for this long. Requires `when`.",
+                  type = "any", shape = DURATION, min = 0, otherwise = '`"0s"`',
+                  help = "The key fires once `when` has been true for this long. A function "
+                     .. "`hold(value, key, window)` gives [each key its own "
+                     .. "duration](operators/alerts.md#durations-from-data). Requires `when`.",
+               },
+               since = {
+                  type = "any", shape = CONDITION, otherwise = "the first bad record",
+                  help = "The field with [the time from which `hold` "
+                     .. "counts](operators/alerts.md#a-deadline-in-the-row), or a function "
+                     .. "`since(value, key, window)` that returns it. Requires `when`.",
                },
                clear = {
                   type = "any", shape = CONDITION, otherwise = "`when` is false",
@@ -77,8 +86,9 @@ return {
                      .. "expected to send.",
                },
                silent_after = {
-                  type = "duration",
-                  help = "A key is silent if it has no record for longer than this.",
+                  type = "any", shape = DURATION,
+                  help = "A key is silent if it has no record for longer than this. It may be a "
+                     .. "function, like `hold`.",
                },
                repeat_every = {
                   type = "duration",

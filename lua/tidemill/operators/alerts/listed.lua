@@ -39,6 +39,16 @@ local function encode(list)
    return table.concat(texts)
 end
 
+---@param given number|function the option silent_after
+local function check_silence(given)
+   local info = type(given) == "function" and debug.getinfo(given, "u")
+   if info and info.nparams == 1 and not info.isvararg then
+      options.fail("alert: a listed key that has never sent has no value, so silent_after needs "
+         .. 'the key or a default; write function(value, key) return value and value.limit or "1h" '
+         .. "end")
+   end
+end
+
 --- Check the two options. `keys` becomes the number of its table, or the text of its list.
 ---@param checked table the options of alert
 function M.check(checked)
@@ -48,6 +58,7 @@ function M.check(checked)
    elseif checked.keys ~= nil and not checked.silent_after then
       options.fail("alert: keys needs silent_after, the time after which a key is reported")
    elseif checked.keys ~= nil then
+      check_silence(checked.silent_after)
       checked.keys = number > 0 and number or encode(checked.keys)
    end
 end

@@ -1,8 +1,7 @@
 --- alert: rows for keys that fire, are silent, or are resolved. C keeps the status of each key
---- (engine/operators/alerts). One loop calls `when` and `clear` for values and hands the verdicts
---- to C; the other loop begins with the rows that C makes.
+--- (engine/operators/alerts). One loop calls the script's functions (verdicts.lua); the other loop
+--- begins with the rows that C makes.
 local abi = require "tidemill.abi"
-local conditions = require "tidemill.api.conditions"
 local editions = require "tidemill.api.editions"
 local empty_windows = require "tidemill.operators.alerts.empty_windows"
 local field_names = require "tidemill.api.field_names"
@@ -18,8 +17,8 @@ local step_names = require "tidemill.api.step_names"
 local time_order = require "tidemill.operators.state.time_order"
 local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
-local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
+local verdicts = require "tidemill.operators.alerts.verdicts"
 
 local C = abi.C
 local band, rshift, error = bit.band, bit.rshift, error
@@ -27,16 +26,36 @@ local band, rshift, error = bit.band, bit.rshift, error
 local OPTIONS = rooms.options("Stream", "alert")
 
 --- The enums of alert_key.h.
-local GOOD, BETWEEN, BAD = 1, 2, 3
 local STATUSES = { "resolved", nil, "firing", "silent" }
 local REASONS = { "cleared", "back", "forgotten", "changed", nil, "withdrawn", "unlisted" }
 local REPEATED = 5
 
 ---@param checked table the options
 local function check_forget_after(checked)
-   if checked.forget_after and checked.forget_after <= (checked.silent_after or 0) then
+   local silent_ms = type(checked.silent_after) == "number" and checked.silent_after or 0
+   if checked.forget_after and checked.forget_after <= silent_ms then
       options.fail("alert: forget_after must be longer than silent_after, or a key is forgotten "
          .. "before it is silent")
+   end
+end
+
+--- Check the options that may be functions, and make ms of those that are durations.
+---@param checked table the options
+local function check_functions(checked)
+   for _, name in ipairs { "when", "clear" } do
+      if checked[name] ~= nil then
+         checked[name] = field_names.check_condition("alert: " .. name, checked[name])
+      end
+   end
+   checked.since = field_names.check_optional("alert: since", checked.since, { may_lack = true })
+   for _, name in ipairs { "hold", "silent_after" } do
+      local given = checked[name]
+      if given ~= nil and type(given) ~= "function" then
+         local ms, allowed = options.check_value({ type = "duration", min = OPTIONS[name].min },
+            given)
+         checked[name] = ms or options.fail("alert: %s = %s is not allowed; it must be %s, or a "
+            .. "function of the value", name, options.show(given), allowed)
+      end
    end
 end
 
@@ -45,12 +64,8 @@ local function check_options(given)
       options.fail("alert: takes a table of options; write alert{when = f}")
    end
    local checked = options.check("alert", OPTIONS, given)
-   for _, name in ipairs { "when", "clear" } do
-      if checked[name] ~= nil then
-         checked[name] = field_names.check_condition("alert: " .. name, checked[name])
-      end
-   end
-   for _, name in ipairs { "hold", "clear", "clear_hold" } do
+   check_functions(checked)
+   for _, name in ipairs { "hold", "since", "clear", "clear_hold" } do
       if checked[name] and not checked.when then
          options.fail("alert: %s needs when, the function that says whether a value is bad", name)
       end
@@ -86,9 +101,19 @@ local function warn(job, format, ...)
    editions.warn(job, "alert_mistakes", options.where() .. "alert: " .. format:format(...))
 end
 
+--- The windows before an alert, if they give their results at equal distances.
+---@param before table
+---@return table? stage
+local function regular_windows(before)
+   local stages = time_order.stages_before(before, {})
+   local window = #stages == 1 and before.event and stages[1].window
+   return window and window.kind ~= "session" and not window.is_endless and stages[1] or nil
+end
+
 --- Warn if silence would be reported late, never, or between any two windows.
 local function note_silence(before, silent_after)
    local shown = units.format_duration
+   if type(silent_after) == "function" then silent_after = math.huge end
    for _, event in ipairs(before.event or {}) do
       local idle = event.options.idle
       if idle == options.FOREVER then
@@ -100,13 +125,11 @@ local function note_silence(before, silent_after)
             shown(idle + event.options.max_delay + silent_after), event.line, shown(idle))
       end
    end
-   local stages = time_order.stages_before(before, {})
-   local window = #stages == 1 and before.event and stages[1].window
-   local is_regular = window and window.kind ~= "session" and not window.is_endless
-   if is_regular and window.slide > silent_after then
+   local stage = regular_windows(before)
+   if stage and stage.window.slide > silent_after then
       warn(before.job, "%s at %s gives a result every %s, so each key is silent between two "
-         .. "results; raise silent_after", step_names.of(stages[1]), stages[1].line,
-         shown(window.slide))
+         .. "results; raise silent_after", step_names.of(stage), stage.line,
+         shown(stage.window.slide))
    end
 end
 
@@ -170,7 +193,10 @@ local function alert(stream, given)
    end
    checked.forget_after = options.finite(checked.forget_after)
    checked.max_outage = check_outage(checked, before)
-   local node = { alert = checked, fn = checked.when, other_fns = { checked.clear }, version = 1,
+   local windows = regular_windows(before)
+   local node = { alert = checked, fn = checked.when, version = 1,
+      other_fns = verdicts.functions_of(checked, 2),
+      results_every = windows and windows.window.slide,
       judges_rows = true, goes_by_clock = not before.event,
       awaits_snapshots = awaits_snapshots(before),
       slide = checked.slide, needs_output = true, gets_value_first = true }
@@ -221,30 +247,6 @@ local function gather(w, node, stage)
       w.origin, node.event and w.time or "0", window or "")
 end
 
---- Write the code that stores the verdict on a value in `g.left`. It stays 0 if a function fails.
-local function write_verdict(w, node)
-   local clear = node.alert.clear
-   groups.read_value(w)
-   w:unmark("v")
-   w.key = w.key or "nil"
-   if node.input.windowed then w.window = { first = "g.start_ms", last = "g.end_ms" } end
-   w.may_fill = node.input.may_be_filled
-   w:enter(node)
-   unseen_fields.write(w, node, node.fn, "v", "when", "so `when` is false")
-   unseen_fields.write(w, node, clear, "v", "clear", "so `clear` is false")
-   local function ask(f, name, role)
-      return conditions.write(w, node, f, ("%s(%s)"):format(name, w:value_arguments(f)),
-         { record = "v", role = role, is_state = true })
-   end
-   w:add("if %s then g.left = %d else", ask(node.fn, w:function_of(node), "when"), BAD)
-   if clear then
-      w:add("g.left = %s and %d or %d end",
-         ask(clear, w:constant("clear" .. node.id, clear), "clear"), GOOD, BETWEEN)
-   else
-      w:add("g.left = %d end", GOOD)
-   end
-end
-
 local function make_row(key, code, since, time, value)
    local cause = rshift(code, 8)
    return {
@@ -261,19 +263,16 @@ local function write_row(w, node)
    if node.event then w:set_time("cells[g.first + 1].num") end
 end
 
-local function takes_key(f)
-   local info = f and debug.getinfo(f, "u")
-   return info and (info.isvararg or info.nparams > 1)
-end
-
 local RULES = { "hold", "clear_hold", "silent_after", "repeat_every", "forget_after", "keys_since" }
 
 --- A status stays true under other conditions: the next value of its key is judged by them.
 local function lineage(t, node, row)
    t:keeps_key(row)
    t:keeps_value(row.value)
-   for _, f in pairs { node.alert.when, node.alert.clear } do t:rule(t.read(f, row)) end
-   for _, name in ipairs(RULES) do t:rule(name, node.alert[name]) end
+   for _, f in ipairs(verdicts.functions_of(node.alert)) do t:rule(t.read(f, row)) end
+   for _, name in ipairs(RULES) do
+      if type(node.alert[name]) ~= "function" then t:rule(name, node.alert[name]) end
+   end
    local origin = t.result("alert", row.key, row.origin)
    return t.with(row, { key = t.terms.NIL, origin = origin,
       value = t.terms.table({ key = row.key, value = row.value }, origin) })
@@ -287,27 +286,22 @@ return {
       local given = node.alert
       return {
          has_state = true,
-         settings = listed.add_settings(given, plan, {
-            takes_values = true,
-            has_when = given.when ~= nil, is_by_time = node.is_by_time, hold_ms = given.hold,
-            silent_ms = given.silent_after, repeat_ms = given.repeat_every,
+         settings = listed.add_settings(given, plan, verdicts.add_settings(given, {
+            takes_values = true, is_by_time = node.is_by_time, repeat_ms = given.repeat_every,
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
             may_begin_late = true, max_outage_ms = given.max_outage,
             awaits_snapshots = node.awaits_snapshots,
             may_get_nothing = given.keys and node.event
                and empty_windows.may_give_nothing(node.input, {}) or nil,
-         }),
+         })),
       }
    end,
 
    gives_changes = true,
    gather = gather,
+   judges_time = function(node) return node.event ~= nil end,
 
    head = function(node)
-      local ignores_key = not takes_key(node.fn) and not takes_key(node.alert.clear)
-      return {
-         needs_key = true, write = write_row,
-         keep = node.fn and { calls = true, ignores_key = ignores_key, write = write_verdict },
-      }
+      return { needs_key = true, write = write_row, keep = verdicts.head(node) }
    end,
 }

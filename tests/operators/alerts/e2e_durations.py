@@ -1,0 +1,115 @@
+"""Alerts with limits from a side table. After each step, the keys that fire or are silent are those that a
+query over the current rows, limits and time gives."""
+import json
+import random
+import time
+from datetime import datetime, timezone
+
+import pytest
+
+import jobs
+import stepping
+from harness import check, check_equal
+from wrong_clock import Clock
+
+T0, KEYS = 1767225600000, [f"k{n}" for n in range(40)]  # stepping.START
+SCRIPT = """local mill = require "tidemill.v2"
+local job = mill.job("job", {batch = "1s"})
+local limits = mill.table("limits.json", {key = "k"})
+local function limit(_, k) return limits[k] and limits[k].limit or "forever" end
+local events = job:file_stream("in", {format = "json"})%s:key_by("k")
+local rows = events:latest():filter(|_, r| -> not r.gone)
+rows:alert { when = "open", since = "paid", hold = limit }:to_files("late")
+events:alert { silent_after = limit }:to_files("quiet")
+return job
+"""
+TIMED = ':event_time("t", {max_delay = "0s", idle = "1d"})'
+
+
+class World:
+    """All times of rows end in 500 ms, so no deadline has the time of a batch."""
+
+    def __init__(self, place, seed):
+        self.place, self.r = place, random.Random(seed)
+        self.rows, self.limits = {}, {}
+        (place / "in").mkdir()
+
+    def edit(self, keys):
+        self.limits |= {k: self.r.randint(1, 30) * 1000 + 250 for k in keys}
+        self.place.write("new.json", "".join(
+            json.dumps({"k": k, "limit": ms}) + "\n" for k, ms in self.limits.items()))
+        (self.place / "new.json").rename(self.place / "limits.json")
+
+    def write(self, now):
+        r = self.r
+        for k in r.sample(KEYS, r.randint(1, 8)):
+            self.rows[k] = {"k": k, "t": now, "open": r.random() < 0.8, "gone": r.random() < 0.1,
+                            "paid": now + r.randint(-30, 5) * 1000 + 500}
+            self.place.append("in/a.json", json.dumps(self.rows[k]) + "\n")
+
+    def active(self, folder):
+        found = set()
+        for row in map(json.loads, jobs.lines_out(self.place, folder)):
+            check((row["key"] in found) == (row["status"] == "resolved"), "{} is out of turn", row)
+            found ^= {row["key"]}
+        return sorted(found)
+
+    def check(self, now):
+        def due(row, field):
+            return row[field] + self.limits[row["k"]] < now
+        rows = sorted(self.rows.items())
+        check_equal(self.active("late"),
+                    [k for k, row in rows if row["open"] and not row["gone"] and due(row, "paid")], "firing")
+        check_equal(self.active("quiet"), [k for k, row in rows if due(row, "t")], "silent")
+
+
+@pytest.mark.gate("1")
+@pytest.mark.parametrize("seed", (1, 2, 3))
+def test_edited_limits_apply_by_the_clock(place, seed):
+    world = World(place, seed)
+    world.edit(KEYS)
+    place.write("job.lua", SCRIPT % "")
+    job = stepping.start(place, "job.lua")
+    for step in range(24):
+        if step % 6 == 5:
+            later = datetime.fromtimestamp(job.now_ms() // 1000 + world.r.randint(1, 10), timezone.utc)
+            job.kill()
+            world.edit(world.r.sample(KEYS, 20))
+            job = stepping.start(place, "job.lua", at=later.isoformat())
+        elif step % 2:
+            world.edit(world.r.sample(KEYS, 10))
+        else:
+            world.write(job.now_ms() + 1000)
+        world.check(job.advance(3)["time"])
+
+
+@pytest.mark.gate("1")
+@pytest.mark.parametrize("seed", (1, 2, 3))
+def test_edited_limits_apply_in_event_time(place, seed):
+    world, now = World(place, seed), T0
+    world.edit(KEYS)
+    place.write("job.lua", SCRIPT % TIMED)
+    job = stepping.start(place, "job.lua", at="2026-01-02T00:00:00Z")
+    for step in range(24):
+        if step % 6 == 5:
+            job.kill()
+            world.edit(world.r.sample(KEYS, 20))
+            job = stepping.start(place, "job.lua", at=None)
+        elif step % 2:
+            world.edit(world.r.sample(KEYS, 10))
+        else:
+            world.write(now + 1000)
+            job.advance()  # a withdrawal gets the newest time of its batch
+            now += world.r.randint(2, 9) * 1000
+            place.append("in/a.json", json.dumps({"k": "clock", "t": now}) + "\n")
+        job.advance(3)
+        world.check(now)
+
+
+def test_a_time_in_the_row_follows_a_jump_of_the_clock(place):
+    jobs.script(place, """job:file_stream("in", {format = "json"}):key_by("k")
+        :alert { when = "k", since = "paid", hold = "1h" }:map("status"):to_files("out")""")
+    place.write("in/a.json", json.dumps({"k": "a", "paid": int(time.time() * 1000)}) + "\n")
+    for offset, wanted in (("+0", []), ("+1d", ["firing"]), ("+0", ["firing", "resolved"])):
+        jobs.run_once(place, env=Clock(place, offset).env).exits(0)
+        check_equal(list(map(json.loads, jobs.lines_out(place))), wanted, f"the rows at {offset}")
