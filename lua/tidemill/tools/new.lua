@@ -10,7 +10,7 @@ local M = {}
 -- The scripts that read files, and where below scripts/ these are.
 local INPUTS = {
    ads = "data/ads/", alerts = "data/samples/", logins = "data/logins/",
-   billing = "data/billing/", energy = "data/energy/",
+   billing = "data/billing/", energy = "data/energy/", reconcile = "data/reconcile/",
    devices = "data/devices/", fraud = "data/fraud/", funnel = "data/funnel/", slo = "data/slo/",
    kmeans = "data/points/", logistic_regression = "data/examples/", machines = "data/machines/",
    patients = "data/vitals/", recommend = "data/views/", trades = "data/trades/",
