@@ -24,7 +24,8 @@ local settled = job:file_stream(dir .. "settlements", { format = "csv",
 
 local rows = db:debezium { table = "orders", key = "id" }:named("orders")
    :filter(function(_, o) return o.status == "paid" end)
-   :left_outer_join(rates, { on = o -> { o.currency, o.paid_at:sub(1, 10) }, as = "day" })
+   :left_outer_join(rates, { as = "day",
+      on = function(o) return { o.currency, o.paid_at:sub(1, 10) } end })
    :named("priced"):full_outer_join(settled):named("checked"):map_values(function(v)
       local o = v.left
       if not o then return { status = "orphan" } end
@@ -36,8 +37,9 @@ rows:to_sqlite(into("orders", "id"))
 rows:filter("paid_at"):map_keys(function(_, r) return { r.paid_at:sub(1, 10), r.status } end)
    :running():summarize { n = mill.count(), eur = mill.sum("eur") }:named("days")
    :to_sqlite(into("days", "day", "status"))
-rows:alert { when = r -> r.status == "open", since = "paid_at", hold = "48h" }:named("unsettled")
-   :map(function(a) return { id = a.key, status = a.status } end):to_files(out .. "alerts")
+rows:alert { when = function(r) return r.status == "open" end, since = "paid_at", hold = "48h" }
+   :named("unsettled"):map(function(a) return { id = a.key, status = a.status } end)
+   :to_files(out .. "alerts")
 
 local PAID_AT = "1970-01-01T00:00:00Z" -- when the clock of a test starts
 
