@@ -90,6 +90,9 @@ GROUPS = {
         "count": 'keyed:over("20s"):count()',
         "all": 'keyed:over("1m"):summarize { sum = mill.sum("n"), most = mill.max("big"), '
                'least = mill.min("i"), us = mill.distinct("u"), first = mill.first("i") }',
+        "rows": 'keyed:over { rows = 200 }:summarize { dev = mill.stddev("n"), us = mill.distinct("u"), '
+                'before = mill.previous("i") }',
+        "endless": 'keyed:over { rows = "all", ttl = "1m" }:max("big")',
         "ewma": 'numbers:ewma("10s")',
     },
     "joins": {
@@ -108,6 +111,7 @@ GROUPS = {
         "best": 'rows:running():count():top_keys(2)',
         "sessions": 'rows:session("15s"):count()',
         "settled": 'numbers:tumbling("10s", { correct_for = "10s" }):sum():running():sum()',
+        "previous": 'numbers:tumbling("10s", { correct_for = "10s" }):sum():with_previous("1m")',
         "join": 'rows:left_outer_join(right:latest())',
         "events": 'left:join(right:latest())',
         "events_again": 'numbers:latest():changes()',

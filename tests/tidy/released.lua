@@ -18,7 +18,7 @@ local STAGES = {
    postgres_table = ":postgres.*:table%(",
    readings = ":increase%(",
    sessions = ":session%(", snapshots = ":state_snapshots%(", update = ":update_state_by_key%(",
-   trailing = ":over%(",
+   previous = ":with_previous%(", trailing = ":over%(",
    time_order = ":in_time_order%(", windows = ":tumbling%(", with_state = ":map_with_state%(",
 }
 

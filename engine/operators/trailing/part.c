@@ -8,7 +8,13 @@ static const struct slice no_bytes = {"", 0};
 
 static bool has_total(const struct trail_part *p)
 {
-    return p->kind == TRAIL_SUM || p->kind == TRAIL_AVG;
+    return p->kind == TRAIL_SUM || p->kind == TRAIL_AVG || p->kind == TRAIL_STDDEV;
+}
+
+static bool read_total(struct trail_part *p, struct slice stored)
+{
+    p->total.has_squares = p->kind == TRAIL_STDDEV;
+    return total_read(&p->total, stored);
 }
 
 void trail_part_deinit(struct trail_part *p)
@@ -24,7 +30,7 @@ void trail_part_clear(struct trail_part *p)
     p->mean = p->weight = 0;
     state_list_clear(&p->queue);
     if (has_total(p)) {
-        (void)total_read(&p->total, no_bytes);
+        (void)read_total(p, no_bytes);
     } else if (p->kind == TRAIL_DISTINCT) {
         last_seen_clear(&p->seen);
     }
@@ -49,7 +55,7 @@ int trail_part_read(struct trail_part *p, struct slice stored, struct error *e)
     p->count = reader_u64(&in);
     state_list_read(&p->queue, &in);
     if (has_total(p)) {
-        bool is_sound = total_read(&p->total, reader_bytes(&in, reader_left(&in)));
+        bool is_sound = read_total(p, reader_bytes(&in, reader_left(&in)));
         in.failed = in.failed || !is_sound;
     } else if (p->kind == TRAIL_DISTINCT) {
         last_seen_clear(&p->seen);
@@ -118,16 +124,31 @@ int trail_part_move(struct trail_part *p, struct state_tag *s, const struct trai
 
 /* --- values come --- */
 
-static int add_extreme(struct trail_part *p, struct state_tag *s, struct timed_value v,
+static int add_counted(struct trail_part *p, const struct trail_step *step, struct slice value,
                        struct error *e)
 {
+    if (has_total(p) && !total_change(&p->total, value, true)) {
+        return trail_damaged(e);
+    }
+    p->count++;
+    struct timed_value v = {step->time_ms, has_total(p) ? value : no_bytes};
+    return step->is_endless ? 0 : state_list_push(&p->queue, v);
+}
+
+static int add_extreme(struct trail_part *p, struct state_tag *s, const struct trail_step *step,
+                       struct slice value, struct error *e)
+{
+    struct timed_value v = {step->time_ms, value};
     struct timed_value last;
     int rc = 0;
     while (rc == 0 && state_list_back(&p->queue, &last) &&
            arithmetic_outdoes(v.value, last.value, p->kind == TRAIL_MAX)) {
         rc = state_list_pop_back(&p->queue, s, e);
     }
-    return rc == 0 ? state_list_push(&p->queue, v) : rc;
+    if (rc != 0 || (step->is_endless && state_list_back(&p->queue, &last))) {
+        return rc;
+    }
+    return state_list_push(&p->queue, v);
 }
 
 static int add_distinct(struct trail_part *p, struct state_tag *s, const struct trail_step *step,
@@ -163,16 +184,13 @@ int trail_part_add(struct trail_part *p, struct state_tag *s, const struct trail
     struct timed_value last;
     switch (p->kind) {
     case TRAIL_COUNT:
-        p->count++;
-        return state_list_push(&p->queue, (struct timed_value){v.time_ms, no_bytes});
     case TRAIL_SUM:
     case TRAIL_AVG:
-        p->count++;
-        return total_change(&p->total, value, true) ? state_list_push(&p->queue, v)
-                                                    : trail_damaged(e);
+    case TRAIL_STDDEV:
+        return add_counted(p, step, value, e);
     case TRAIL_MIN:
     case TRAIL_MAX:
-        return add_extreme(p, s, v, e);
+        return add_extreme(p, s, step, value, e);
     case TRAIL_DISTINCT:
         return add_distinct(p, s, step, value, e);
     case TRAIL_FIRST:
@@ -191,15 +209,18 @@ int trail_part_add(struct trail_part *p, struct state_tag *s, const struct trail
 
 struct mill_cell trail_part_result(struct trail_part *p)
 {
-    struct timed_value v;
+    struct timed_value v = {0};
     if (p->kind == TRAIL_COUNT || p->kind == TRAIL_DISTINCT) {
         return cell_number((double)p->count);
     }
     if (p->kind == TRAIL_EWMA) {
         return cell_number(p->mean);
     }
-    if (!state_list_front(&p->queue, &v)) {
+    if (has_total(p) ? p->count == 0 : !state_list_front(&p->queue, &v)) {
         return (struct mill_cell){.kind = MILL_EMPTY};
+    }
+    if (p->kind == TRAIL_STDDEV) {
+        return cell_number(total_deviation(&p->total, p->count));
     }
     return has_total(p) ? total_result(&p->total, p->kind == TRAIL_AVG ? p->count : 0)
                         : cell_of_msgpack(v.value);

@@ -2,15 +2,18 @@
  * A *part* is one aggregate of a key's trailing window. Its *tag* is the letter of its kind, and
  * its name in the store. It keeps in a queue only what can still matter:
  *
- *     count, sum, avg   each value, to take it back
+ *     count, sum, avg   each value, to take it back; so does stddev
  *     min, max          the values that no later one outdoes, so the front is the result
  *     distinct          each value once for each time; last_seen.h tells which counts
  *     first             the first value of each time
- *     last              one value
+ *     last              one value; previous is this, read before a record is added
  *     ewma              nothing
  *
- *     as bytes   count u64, the queue, and then: of sum and avg the total; of distinct whether
- *                it has members u8; of ewma the mean and its weight, as doubles
+ * No value leaves an endless window. There min and max keep one value, and count, sum, avg and
+ * stddev none.
+ *
+ *     as bytes   count u64, the queue, and then: of sum, avg and stddev the total; of distinct
+ *                whether it has members u8; of ewma the mean and its weight, as doubles
  *
  * Functions return as those of last_seen.h. @thread the host's worker; without a store: any
  */
@@ -23,6 +26,7 @@ enum trail_kind {
     TRAIL_COUNT = 'c',
     TRAIL_SUM = 's',
     TRAIL_AVG = 'a',
+    TRAIL_STDDEV = 'd',
     TRAIL_MIN = 'm',
     TRAIL_MAX = 'M',
     TRAIL_DISTINCT = 'u',
@@ -34,7 +38,7 @@ enum trail_kind {
 /** All zero but the kind: ready for trail_part_clear or trail_part_read. */
 struct trail_part {
     enum trail_kind kind;
-    uint64_t count; /**< of count, sum and avg: values; of distinct: different ones */
+    uint64_t count; /**< of count, sum, avg and stddev: values; of distinct: different ones */
     struct state_list queue;
     struct total total;
     struct last_seen seen;
@@ -42,11 +46,13 @@ struct trail_part {
     double weight;
 };
 
-/** A window moves from one record's time to the next. */
+/** A window moves from one record's time to the next. In a window of rows, the numbers of the
+ *  key's records take the place of times. In an endless one, all times are 0. */
 struct trail_step {
     uint64_t start_ms; /**< the first millisecond in it */
     uint64_t time_ms;  /**< the last */
     double decay;      /**< of the weights of ewma */
+    bool is_endless;
 };
 
 void trail_part_deinit(struct trail_part *p);

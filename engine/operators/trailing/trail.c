@@ -6,7 +6,9 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 
-#define ENTRIES_FLAG_AT (2 * sizeof(uint64_t)) /* in a key's value */
+#define FLAGS_AT    (2 * sizeof(uint64_t)) /* in a key's value */
+#define HAS_ENTRIES 1u                     /* its parts have items */
+#define FRAME_SHIFT 1                      /* the other bits are an enum trail_frame */
 
 const struct value_type trail_value_type = {.indexed_at = 0};
 
@@ -15,8 +17,12 @@ bool trail_value_read(struct slice stored, struct trail_value *v)
     reader_init(&v->parts, stored.data, stored.size);
     uint64_t indexed_ms = reader_u64(&v->parts);
     v->time_ms = reader_u64(&v->parts);
-    v->has_entries = reader_u8(&v->parts) != 0;
-    return !v->parts.failed && indexed_ms > 0;
+    unsigned flags = reader_u8(&v->parts);
+    v->has_entries = (flags & HAS_ENTRIES) != 0;
+    v->frame = (enum trail_frame)(flags >> FRAME_SHIFT);
+    v->number = v->frame == TRAIL_BY_ROWS ? reader_u64(&v->parts) : 0;
+    return !v->parts.failed && v->frame <= TRAIL_ENDLESS &&
+           (indexed_ms > 0 || v->frame != TRAIL_BY_TIME);
 }
 
 bool trail_value_next(struct trail_value *v, struct slice *tag, struct slice *bytes)
@@ -35,10 +41,11 @@ bool trail_value_next(struct trail_value *v, struct slice *tag, struct slice *by
 static enum trail_kind kind_of_aggregate(enum summary_kind kind)
 {
     static const enum trail_kind kinds[] = {
-        [SUMMARY_COUNT] = TRAIL_COUNT, [SUMMARY_SUM] = TRAIL_SUM,
-        [SUMMARY_AVG] = TRAIL_AVG,     [SUMMARY_MIN] = TRAIL_MIN,
-        [SUMMARY_MAX] = TRAIL_MAX,     [SUMMARY_DISTINCT] = TRAIL_DISTINCT,
-        [SUMMARY_FIRST] = TRAIL_FIRST, [SUMMARY_LAST] = TRAIL_LAST,
+        [SUMMARY_COUNT] = TRAIL_COUNT,   [SUMMARY_SUM] = TRAIL_SUM,
+        [SUMMARY_AVG] = TRAIL_AVG,       [SUMMARY_MIN] = TRAIL_MIN,
+        [SUMMARY_MAX] = TRAIL_MAX,       [SUMMARY_DISTINCT] = TRAIL_DISTINCT,
+        [SUMMARY_FIRST] = TRAIL_FIRST,   [SUMMARY_LAST] = TRAIL_LAST,
+        [SUMMARY_STDDEV] = TRAIL_STDDEV,
     };
     check(kind < sizeof kinds / sizeof *kinds && kinds[kind] != 0);
     return kinds[kind];
@@ -47,10 +54,16 @@ static enum trail_kind kind_of_aggregate(enum summary_kind kind)
 void trail_init(struct trail *t, struct stage_chunk *c, uint64_t freed_ms, uint32_t keys_max)
 {
     const struct summary_schema *schema = c->stage->summary;
+    const struct settings *settings = &c->stage->settings;
+    uint64_t rows = settings_count_or_zero(settings, "rows");
     *t = (struct trail){
         .c = c,
-        .size_ms = settings_count(&c->stage->settings, "size_ms"),
-        .half_life_ms = settings_count_or_zero(&c->stage->settings, "half_life_ms"),
+        .frame = settings_flag(settings, "is_endless") ? TRAIL_ENDLESS
+                 : rows > 0                            ? TRAIL_BY_ROWS
+                                                       : TRAIL_BY_TIME,
+        .size_ms = settings_count_or_zero(settings, "size_ms"),
+        .rows = rows,
+        .half_life_ms = settings_count_or_zero(settings, "half_life_ms"),
         .freed_ms = freed_ms,
         .part_count = schema->count,
         .parts = memory_zero(schema->count, sizeof *t->parts),
@@ -127,9 +140,10 @@ int trail_open(struct trail *t, struct slice key, struct stored_value stored, st
     buffer_clear(&t->key);
     int rc = buffer_append(&t->key, key.data, key.size);
     t->store.key = buffer_slice(&t->key);
-    t->step.time_ms = v.time_ms;
+    t->time_ms = v.time_ms;
+    t->step.time_ms = v.number;
     t->stored = stored;
-    t->is_empty = !stored.exists;
+    t->is_empty = !stored.exists || v.frame != t->frame; /* an import may bring another frame */
     t->has_entries = v.has_entries;
     t->is_changed = false;
     clear_parts(t);
@@ -141,11 +155,29 @@ int trail_open(struct trail *t, struct slice key, struct stored_value stored, st
     return rc == 0 && v.parts.failed ? trail_damaged(e) : rc;
 }
 
+/* Returns the last time whose window has the key's latest record. */
+static uint64_t end_of(const struct trail *t)
+{
+    return t->size_ms > 0 ? t->time_ms + t->size_ms : NO_DEADLINE;
+}
+
+static struct trail_step step_to(const struct trail *t, uint64_t time_ms)
+{
+    if (t->frame == TRAIL_ENDLESS) {
+        return (struct trail_step){.decay = 1, .is_endless = true};
+    }
+    uint64_t last = t->frame == TRAIL_BY_ROWS ? t->step.time_ms + 1 : time_ms;
+    uint64_t reach = t->frame == TRAIL_BY_ROWS ? t->rows - 1 : t->size_ms;
+    return (struct trail_step){last > reach ? last - reach : 0, last, .decay = 1};
+}
+
 int trail_move(struct trail *t, uint64_t time_ms, struct error *e)
 {
-    uint64_t before_ms = t->step.time_ms;
-    bool goes_on = !t->is_empty && before_ms <= time_ms && time_ms - before_ms <= t->size_ms;
-    t->step = (struct trail_step){time_ms > t->size_ms ? time_ms - t->size_ms : 0, time_ms, 1};
+    uint64_t before_ms = t->time_ms;
+    bool goes_on =
+        !t->is_empty && time_ms <= end_of(t) && (before_ms <= time_ms || t->frame != TRAIL_BY_TIME);
+    t->step = step_to(t, time_ms);
+    t->time_ms = time_ms;
     t->is_empty = false;
     t->is_changed = true;
     if (!goes_on) {
@@ -182,8 +214,11 @@ static void write_parts(struct trail *t)
     bool has_entries = false;
     buffer_clear(into);
     (void)!bytes_add_u64(into, 0);
-    (void)!bytes_add_u64(into, t->step.time_ms);
+    (void)!bytes_add_u64(into, t->time_ms);
     (void)!buffer_append_byte(into, 0);
+    if (t->frame == TRAIL_BY_ROWS) {
+        (void)!bytes_add_u64(into, t->step.time_ms);
+    }
     for (uint32_t i = 0; i < t->part_count; i++) {
         (void)!bytes_add_string(into, t->tags[i].data, t->tags[i].size);
         (void)!bytes_add_u32(into, 0);
@@ -193,12 +228,12 @@ static void write_parts(struct trail *t)
         has_entries = has_entries || trail_part_has_entries(&t->parts[i]);
     }
     check(into->size <= LIMIT_STATE_VALUE_BYTES_MAX); /* a part has two values and two pages */
-    into->data[ENTRIES_FLAG_AT] = (char)has_entries;
+    into->data[FLAGS_AT] = (char)((has_entries ? HAS_ENTRIES : 0) | t->frame << FRAME_SHIFT);
 }
 
 int trail_close(struct trail *t, struct error *e)
 {
-    uint64_t end_ms = t->step.time_ms + t->size_ms; /* of the last window with its latest record */
+    uint64_t end_ms = end_of(t);
     if (t->is_empty || end_ms < t->freed_ms) {
         state_values_remove(&t->values, buffer_slice(&t->key), &t->stored);
         return remove_entries(t, e);

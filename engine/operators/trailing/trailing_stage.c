@@ -5,8 +5,9 @@
  *     keys whose window may be empty ┴─► the loop that reads values ─► trail.h ─► rows
  *
  * Values are read when their record is due, so that held records meet the functions of a new
- * script. The records of a key with equal times, *peers*, are all added before the first of them
- * gets its row. They are always due in the same epoch.
+ * script. In a window of time, the records of a key with equal times, *peers*, are all added before
+ * the first of them gets its row. They are always due in the same epoch. In a window of rows, a
+ * record has no peers.
  */
 #include "base/check.h"
 #include "operators/state/with_state.h"
@@ -32,7 +33,8 @@ struct arrival {
 
 struct trailing {
     struct stage_chunk *c;
-    bool reads_values; /* else it only counts records */
+    bool reads_values;       /* else it only counts records */
+    uint64_t previous_parts; /* a bit for each part that is read before a record is added */
 
     struct arrival *arrivals;
     uint32_t arrival_count;
@@ -43,13 +45,18 @@ struct trailing {
 
     struct trail trail;
     bool is_open;        /* the trail has a key */
-    struct buffer peers; /* records without a row yet: each a position and msgpack */
+    struct buffer peers; /* records without a row yet: position, msgpack, previous values */
     uint32_t row_count;  /* of the key in the epoch */
     uint64_t reached_ms; /* the least watermark at which the records so far are due; or 0 */
     uint64_t restarts;   /* records before the latest one of their key */
 };
 
 /* --- rows --- */
+
+static bool is_previous(const struct trailing *t, uint32_t part)
+{
+    return (t->previous_parts >> part & 1) != 0;
+}
 
 static int give_peers(struct trailing *t, struct error *e)
 {
@@ -67,9 +74,12 @@ static int give_peers(struct trailing *t, struct error *e)
         check(record.kind != MILL_EMPTY);
         struct mill_group *g = stage_chunk_add_value(c, buffer_slice(&t->trail.key), &record, true);
         g->ordinal = t->row_count++;
-        g->start_ms = (double)t->trail.step.time_ms;
-        stage_chunk_carry_at(c, t->trail.step.time_ms, &position);
+        g->start_ms = (double)t->trail.time_ms;
+        stage_chunk_carry_at(c, t->trail.time_ms, &position);
         for (uint32_t i = 0; i < count; i++) {
+            if (is_previous(t, i)) {
+                results[i] = cell_of_msgpack(msgpack_next(buffer_slice(&t->peers), &at));
+            }
             stage_chunk_add_cell(c, &results[i], true);
         }
         rc = stage_chunk_is_full(c) ? stage_chunk_flush(c, e) : 0;
@@ -84,23 +94,36 @@ static int explain_limit(struct trailing *t, int rc, struct error *e)
     return rc == MILL_ELIMIT ? stage_chunk_refuse_values(t->c, buffer_slice(&t->trail.key), e) : rc;
 }
 
+/* @return false: the peers are too large */
+static bool keep_peer(struct trailing *t, const struct arrival *a)
+{
+    char position[POSITION_BYTES];
+    position_put(position, &a->position);
+    bool is_kept = buffer_append(&t->peers, position, sizeof position) == 0 &&
+                   cell_add_msgpack(&a->record, &t->peers);
+    for (uint32_t i = 0; t->previous_parts >> i != 0; i++) {
+        struct timed_value last = {.value = MSGPACK_NIL_VALUE};
+        if (is_previous(t, i)) {
+            (void)state_list_front(&t->trail.parts[i].queue, &last);
+            (void)!buffer_append(&t->peers, last.value.data, last.value.size);
+        }
+    }
+    return is_kept && !t->peers.failed;
+}
+
 static int add_to_trail(struct trailing *t, const struct arrival *a, struct error *e)
 {
     struct trail *trail = &t->trail;
     int rc = 0;
-    if (t->peers.size == 0 || a->time_ms != trail->step.time_ms) {
-        t->restarts += !trail->is_empty && a->time_ms < trail->step.time_ms;
+    if (t->peers.size == 0 || a->time_ms != trail->time_ms || trail->frame != TRAIL_BY_TIME) {
+        t->restarts += !trail->is_empty && a->time_ms < trail->time_ms;
         rc = give_peers(t, e);
         rc = rc == 0 ? trail_move(trail, a->time_ms, e) : rc;
     }
     if (rc != 0) {
         return rc;
     }
-    char position[POSITION_BYTES];
-    position_put(position, &a->position);
-    bool is_kept = buffer_append(&t->peers, position, sizeof position) == 0 &&
-                   cell_add_msgpack(&a->record, &t->peers) && !t->peers.failed;
-    return explain_limit(t, is_kept ? trail_add(trail, a->values, e) : MILL_ELIMIT, e);
+    return explain_limit(t, keep_peer(t, a) ? trail_add(trail, a->values, e) : MILL_ELIMIT, e);
 }
 
 static int end_key(struct trailing *t, struct error *e)
@@ -219,10 +242,12 @@ static void report_shard(const struct trailing *t)
     t->c->h->counts.heads[t->c->task->stage].out_of_order += t->restarts;
     if (t->restarts > 0) {
         stage_chunk_warn(t->c, "order",
-                         "a record is older than one that its key has had, so the key forgets its "
-                         "earlier records; stats counts these as out of order. This happens after "
-                         "--reset-time, or after a run of --once with records that were ahead; for "
-                         "several runs over one input, add --keep-open");
+                         "a record is older than one that its key has had, so %s; stats counts "
+                         "these as out of order. This happens after --reset-time, or after a run "
+                         "of --once with records that were ahead; for several runs over one input, "
+                         "add --keep-open",
+                         t->trail.frame == TRAIL_BY_TIME ? "the key forgets its earlier records"
+                                                         : "it counts as the key's next record");
     }
 }
 
@@ -234,6 +259,7 @@ static int run_trailing(struct stage_chunk *c, struct error *e)
     struct trailing t = {
         .c = c,
         .reads_values = settings_flag(&c->stage->settings, "reads_values"),
+        .previous_parts = settings_count_or_zero(&c->stage->settings, "previous_parts"),
         .arrivals = memory_alloc(ARRIVALS_MAX * sizeof *t.arrivals),
         .last_key.max = SIZE_MAX / 2,
         .peers.max = STATE_LIST_BYTES_MAX,

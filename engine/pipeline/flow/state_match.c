@@ -255,7 +255,8 @@ static char *describe_misfit(const struct identity *o, const struct identity *i)
     }
     return text_format("the windows of \"%s\" are %s now, and were %s in the data directory; their "
                        "contents cannot be used",
-                       o->identity, i->detail, o->detail);
+                       o->identity, i->detail[0] != '\0' ? i->detail : "of another kind",
+                       o->detail[0] != '\0' ? o->detail : "of another kind");
 }
 
 char *state_match_advice(const struct identity *i)

@@ -100,7 +100,7 @@ end
 ---@param name string
 ---@param ms number
 ---@return integer ms how far the zone's clocks are ahead of UTC
-local function offset_at(name, ms)
+function M.offset_at(name, ms)
    local sign, hours, minutes = times.format(ms, "%z", { zone = name }):match("(.)(%d%d)(%d%d)")
    return (sign == "-" and -1 or 1) * (hours * HOUR_MS + minutes * MINUTE_MS)
 end
@@ -127,7 +127,7 @@ local function name_at(zone, name, bound_ms)
    if zone.unit == "part" then return name or "UTC" end
    local offset = offset_of_bound(zone, bound_ms)
    if name then
-      local ahead = offset_at(name, bound_ms) - offset
+      local ahead = M.offset_at(name, bound_ms) - offset
       if zone.unit == "day" then ahead = ahead % DAY_MS end
       if ahead >= 0 and ahead <= SKIP_MS and ahead + zone.starts_at % DAY_MS < DAY_MS then
          return name

@@ -119,6 +119,45 @@ def test_a_key_begins_again_when_time_is_taken_back(place: Place) -> None:
     check_equal([line["key"] for line in exported(place)], ["b"], "keys")
 
 
+def test_a_window_of_all_rows_does_not_grow(place: Place) -> None:
+    write_script(place, 'over { rows = "all" }:summarize { n = mill.count(), sum = mill.sum("n"), '
+                 'low = mill.min("n"), high = mill.max("n"), first = mill.first("n"), '
+                 'dev = mill.stddev("n"), before = mill.previous("n") }')
+    write_times(place, range(1, 5001))
+    once(place)
+    check(len(json.dumps(exported(place)[0]["stored"])) < 1000, "the state is {}", exported(place))
+    check_equal({**rows_in(place)[-1], "dev": None}, {"n": 5000, "sum": 12502500, "low": 1, "high": 5000,
+                                                      "first": 1, "before": 4999, "dev": None}, "the row")
+
+
+def test_a_window_of_rows_goes_on_when_time_is_taken_back(place: Place) -> None:
+    write_script(place, 'over { rows = 2 }:sum("n")')
+    write_times(place, [9000, 9001])
+    once(place)
+    write_times(place, [1, 2])
+    once(place, "--reset-time", "trail").says("it counts as the key's next record")
+    check_equal(rows_in(place), [9000, 18001, 9002, 3], "rows")
+
+
+def test_another_kind_of_window_is_rebuilt(place: Place) -> None:
+    frames = ['"1ms"', "{ rows = 3 }", "{ rows = 5 }", '{ rows = "all" }']
+    for i, frame in enumerate(frames):
+        write_script(place, f'over({frame}):count()')
+        write_times(place, range(10 * i + 1, 10 * i + 11))
+        once(place, "--option", "on_change=rebuild")
+        check_equal(rows_in(place)[-10:][::9], [[1, 2], [3, 3], [5, 5], [31, 40]][i], frame)
+
+
+def test_with_previous_is_filled_from_the_past(place: Place) -> None:
+    """When it is added, and when its distance changes."""
+    for i, step in enumerate(["", ':with_previous("2s")', ':with_previous("7s")']):
+        write_script(place, 'tumbling("1s"):sum("n")', step + ":values()")
+        write_times(place, range(5000 * i + 1000, 5000 * i + 6000, 1000))
+        once(place, "--option", "on_change=rebuild")
+        check_equal(rows_in(place)[-5],
+                    [1000, {"value": 6000, "previous": 4000}, {"value": 11000, "previous": 4000}][i], step)
+
+
 def test_a_misspelt_field_is_said(place: Place) -> None:
     write_script(place, 'over("1s"):summarize { sum = mill.sum("nn") }')
     write_times(place, [1, 2])

@@ -15,7 +15,7 @@ end
 
 it("numbers are checked", function()
    assert.matches("needs numbers, not a string", refusal_of("sum", "1"))
-   assert.matches("needs numbers, not NaN", refusal_of("min", 0 / 0))
+   assert.matches("a string or a list, not NaN", refusal_of("min", 0 / 0))
    assert.is_nil(refusal_of("max", abi.ffi.new("uint64_t", 2 ^ 63) + 1))
 end)
 

@@ -14,6 +14,13 @@ it("a plain count calls no function", function()
    assert.equal(3, #plan_of(":over('1h'):count('failed')").segments)
 end)
 
+it("the engine gets previous as last, with a bit for each", function()
+   local node = plan_of(":over { rows = 3 }:summarize { a = mill.last(), b = mill.previous() }")
+      .stages[1].node
+   local described = stage.describe(node)
+   assert.same({ "last", 2 }, { described.summary[2].kind, described.settings.previous_parts })
+end)
+
 it("ewma keeps a key for 64 half-lives", function()
    local settings = stage.describe(plan_of(":ewma('1s')").stages[1].node).settings
    assert.same({ 1000, 64000 }, { settings.half_life_ms, settings.size_ms })

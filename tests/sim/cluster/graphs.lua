@@ -128,6 +128,11 @@ function operators.window(g, s)
    if random(3) == 1 then
       lua = lua .. (':top_keys(3, %s):named("$0_top")'):format(RANK)
       sql = RANKED:format("PARTITION BY t", sql)
+   elseif random(2) == 1 then
+      lua = lua .. ':with_previous("4s"):named("$0_back")'
+         .. ":map_values(function(r) return (r.value + 3 * (r.previous or 1)) % 1009 end)"
+      sql = ("SELECT a.k AS k, (a.v + 3 * coalesce(b.v, 1)) %% 1009 AS v, a.t AS t FROM (%s) AS a "
+         .. "LEFT JOIN (%s) AS b ON b.k = a.k AND b.t = a.t - 4000"):format(sql, sql)
    end
    return add(g, { s },
       lua .. "\n   :map_to_pair(function(k, v, w) return (k + w.end_ms / 400) % 997, v end)",

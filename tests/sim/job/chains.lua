@@ -26,6 +26,8 @@ local MORE = {
    { "join", 'amounts:tumbling("1m"):sum():join(others:tumbling("1m"):max())' },
    { "alert", 'amounts:alert { silent_after = "10m" }:map(function(a) return a.status end)' },
    { "fill", 'amounts:tumbling("1m", { fill = 0, fill_for = "5m" }):sum()' },
+   { "with_previous", 'amounts:tumbling("10s", { correct_for = "10m" }):sum():with_previous()' },
+   { "with_previous", 'amounts:sliding("1m", "20s"):sum():with_previous("1m")' },
    { "map_with_state", [[
 amounts:map_with_state(function(user, amount, state)
    if state.timing_out then return { user, "gone" } end

@@ -5,6 +5,7 @@ local field_names = require "tidemill.api.field_names"
 local ignored_arguments = require "tidemill.api.ignored_arguments"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
+local previous_value = require "tidemill.operators.trailing.previous_value"
 local reading = require "tidemill.operators.trailing.reading"
 local rooms = require "tidemill.api.rooms"
 local time_order = require "tidemill.operators.state.time_order"
@@ -14,7 +15,9 @@ local M = {}
 --- After so many half-lives, the weight of all earlier numbers is lost in rounding.
 local HALF_LIVES_KEPT = 64
 
-local KINDS = "count, sum, avg, min, max, count_distinct, first, last"
+local ROWS_MAX = 10 ^ 9
+
+local KINDS = "count, sum, avg, stddev, min, max, count_distinct, first, last, previous"
 
 local Trailing = {}
 Trailing.__index = Trailing
@@ -37,18 +40,21 @@ local function check_input(name, before)
 end
 
 --- Add the stage.
----@param self table {stream =, size =, half_life =, ordered = from check_input}
+---@param self table {stream =, frame = fields of the node: those of check_input, and `size`,
+---   `half_life`, or `rows` and `forget_ms`}
 ---@param kind string of the operator
 ---@param node table from aggregates.check_row
 ---@return table stream
 local function add_stage(self, kind, node)
-   for name, value in pairs(self.ordered) do node[name] = value end
+   for name, value in pairs(self.frame) do node[name] = value end
    node.kind, node.stage, node.keyed, node.version = kind, "trailing", true, 1
-   node.size, node.half_life, node.other_fns = self.size, rawget(self, "half_life"), {}
+   node.other_fns = {}
    for _, part in ipairs(node.parts) do
       if not reading.KINDS[part.kind] then
          options.fail("summarize: %s is mill.%s, which trailing windows do not have; they have %s. "
             .. "Sliding windows have it", part.name, part.kind, (KINDS:gsub("count_d", "d")))
+      elseif part.kind == "previous" and node.rows == 1 then
+         options.fail("previous: the window of rows = 1 has only the record itself; write rows = 2")
       end
       table.insert(node.other_fns, part.fn)
    end
@@ -68,14 +74,15 @@ local function needing_value(name, kind, f)
 end
 
 for name, kind in pairs {
-   sum = "sum", avg = "avg", min = "min", max = "max", count_distinct = "distinct",
+   sum = "sum", avg = "avg", stddev = "stddev", min = "min", max = "max",
+   count_distinct = "distinct",
 } do
    Trailing[name] = function(self, f)
       return add_stage(self, "over_" .. kind, needing_value(name, kind, f))
    end
 end
 
-for _, name in ipairs { "count", "first", "last" } do
+for _, name in ipairs { "count", "first", "last", "previous" } do
    Trailing[name] = function(self, f)
       if name == "count" and f ~= nil then field_names.check_condition(name, f) end
       local node = aggregates.check_row(name, { value = aggregates.make(name, f) })
@@ -87,7 +94,8 @@ end
 ---@param given table aggregates by name
 ---@return table stream
 function Trailing:summarize(given)
-   return add_stage(self, "over_summarize", aggregates.check_row("summarize", given))
+   return add_stage(self, "over_summarize",
+      aggregates.check_row("summarize", previous_value.admit(given)))
 end
 
 ignored_arguments.watch(Trailing, "Trailing", ignored_arguments.note)
@@ -104,15 +112,33 @@ setmetatable(Trailing, {
    end,
 })
 
+---@param given table the options of over
+---@return integer|"all" rows, number? ttl_ms
+local function check_rows(given)
+   local checked = options.check("over", rooms.options("Stream", "over"), given)
+   if checked.rows == "all" then return checked.rows, checked.ttl end
+   return options.check_count("over", 'rows = "all", or a number of rows', checked.rows, ROWS_MAX),
+      checked.ttl
+end
+
 ---@param stream table
 ---@param size any
 ---@param more any
 ---@return table trailing
 local function over(stream, size, more)
-   local ordered = check_input("over", stream.node)
+   local frame = check_input("over", stream.node)
+   if type(more) == "table" and (more.rows or more.ttl) then
+      options.fail('over: takes a duration or rows, not both. To forget a key after a pause, write '
+         .. 'over { rows = 10, ttl = "1h" }')
+   end
    options.check("over", {}, more)
-   local ms = options.check_length("over", "the size", size, "10m")
-   return setmetatable({ stream = stream, size = ms, ordered = ordered }, Trailing)
+   if type(size) == "table" then
+      frame.rows, frame.forget_ms = check_rows(size)
+   else
+      frame.size = options.check_length("over", "the size", size, "10m",
+         '. For a number of records, write over { rows = 10 } or over { rows = "all" }')
+   end
+   return setmetatable({ stream = stream, frame = frame }, Trailing)
 end
 
 ---@param stream table
@@ -120,11 +146,10 @@ end
 ---@param f any
 ---@return table stream
 local function ewma(stream, half_life, f)
-   local ordered = check_input("ewma", stream.node)
+   local frame = check_input("ewma", stream.node)
    local ms = options.check_length("ewma", "the half-life, its first argument,", half_life, "10m")
-   return add_stage(
-      { stream = stream, size = ms * HALF_LIVES_KEPT, half_life = ms, ordered = ordered }, "ewma",
-      needing_value("ewma", "avg", f))
+   frame.size, frame.half_life = ms * HALF_LIVES_KEPT, ms
+   return add_stage({ stream = stream, frame = frame }, "ewma", needing_value("ewma", "avg", f))
 end
 
 --- Give streams the methods.

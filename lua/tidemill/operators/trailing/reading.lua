@@ -6,6 +6,7 @@ local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
 local conditions = require "tidemill.api.conditions"
 local numbers = require "tidemill.values.numbers"
+local order = require "tidemill.api.order"
 local results = require "tidemill.api.results"
 local summary = require "tidemill.api.stages.summary"
 local values = require "tidemill.values.values"
@@ -13,6 +14,7 @@ local values = require "tidemill.values.values"
 local C = abi.C
 local type, error = type, error
 local pack, write_key, to_number = values.pack, values.key, results.to_number
+local to_ordered = order.to_ordered
 
 local M = {}
 
@@ -30,8 +32,9 @@ end
 
 ---@type tidemill.TrailingWriter
 local function write_extreme(list, v)
-   if v ~= v then results.to_measure(v) end
-   write_summand(list, v)
+   if type(v) ~= "number" or v ~= v then v = to_ordered(v) end
+   if type(v) ~= "string" and type(v) ~= "table" then return write_summand(list, v) end
+   pack(list, v)
 end
 
 ---@type tidemill.TrailingWriter
@@ -51,7 +54,8 @@ local function write_whole(list, v)
    local before = C.mill_buffer_size(list)
    pack(list, v)
    if C.mill_buffer_failed(list) or C.mill_buffer_size(list) - before > VALUE_MAX then
-      error("the value of first or last is larger than 64 KiB; name the field that is needed", 0)
+      error("the value of first, last or previous is larger than 64 KiB; name the field that is "
+         .. "needed", 0)
    end
 end
 
@@ -60,10 +64,12 @@ end
 M.KINDS = {
    count = { write = function(list) C.mill_pack_boolean(list, true) end },
    sum = { write = write_summand }, avg = { write = write_summand },
+   stddev = { write = write_measure },
    min = { write = write_extreme }, max = { write = write_extreme },
    distinct = { write = write_as_key, takes_false = true },
    first = { write = write_whole, takes_false = true },
    last = { write = write_whole, takes_false = true },
+   previous = { write = write_whole, takes_false = true },
 }
 
 --- Whether the stage needs more of a record than its time.

@@ -62,15 +62,35 @@ function M.head(node)
    }
 end
 
+--- For C, `previous` is `last`, read before the record is added.
+---@param node table
+---@return table[] parts, integer bits of the previous ones
+local function parts_for_engine(node)
+   local parts, bits = {}, 0
+   for i, part in ipairs(node.parts) do
+      parts[i] = part
+      if part.kind == "previous" then
+         parts[i] = { name = part.name, stored_name = part.stored_name, kind = "last" }
+         bits = bits + 2 ^ (i - 1)
+      end
+   end
+   return parts, bits
+end
+
 ---@param node table
 ---@return table
 function M.describe(node)
+   local parts, previous_parts = parts_for_engine(node)
+   local is_endless = node.rows == "all"
    return {
-      has_state = true, summary = node.parts,
+      has_state = true, summary = parts,
+      detail = is_endless and "all rows" or node.rows and "a number of rows",
       settings = {
          is_by_time = true, has_timers = true, only_frees = true, takes_values = true,
-         size_ms = node.size, half_life_ms = node.half_life, reads_values = reading.is_needed(node),
-         memory_ms = node.size + 1,
+         size_ms = node.size or node.forget_ms, half_life_ms = node.half_life,
+         rows = not is_endless and node.rows or nil, is_endless = is_endless,
+         reads_values = reading.is_needed(node), previous_parts = previous_parts,
+         memory_ms = node.size and node.size + 1,
       },
    }
 end
@@ -78,19 +98,30 @@ end
 --- A shorter window is right at once, and a longer one lacks the records that have left.
 ---@param t table compile/lineage.lua
 ---@param node table
+---@return string length of the window
+local function keep_length(t, node)
+   local terms = t.terms
+   local length = node.rows and node.rows .. " rows"
+      or units.format_duration(node.half_life or node.size)
+   if node.half_life then
+      t:keeps("fold", terms.make("=", nil, { terms.symbol("half_life"), terms.constant(length) }))
+   elseif node.rows ~= "all" then
+      t:keeps("count", terms.symbol(length), { kind = ("%d"):format(node.size or node.rows) })
+      t:rule("over", length)
+   end
+   t:rule("ttl", node.forget_ms)
+   return length
+end
+
+---@param t table compile/lineage.lua
+---@param node table
 ---@param row table
 ---@return table row
 function M.lineage(t, node, row)
    local terms, fields = t.terms, {}
-   local length = units.format_duration(node.half_life or node.size)
-   local of = t.result(node.kind, row.key, row.time, row.origin, terms.constant(length))
    t:keeps_key(row)
-   if node.half_life then
-      t:keeps("fold", terms.make("=", nil, { terms.symbol("half_life"), terms.constant(length) }))
-   else
-      t:keeps("count", terms.symbol(length), { kind = ("%d"):format(node.size) })
-      t:rule("over", length)
-   end
+   local length = keep_length(t, node)
+   local of = t.result(node.kind, row.key, row.time, row.origin, terms.constant(length))
    for _, part in ipairs(node.parts) do
       local counts_all = part.kind == "count" and not part.fn
       local read = counts_all and terms.symbol("each record") or t.read(part.fn, row)
