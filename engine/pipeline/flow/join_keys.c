@@ -270,7 +270,8 @@ static void judge_windows(struct join_keys *j)
     OWNED char *text = text_format(
         "%s: rows match only in the same window, and equal keys have had different windows so "
         "far: the left stream has %s, and the right stream has %s in %s window. To match by key "
-        "alone, drop the windows with map_to_pair on both sides, and join the current rows",
+        "alone, drop the windows with map_to_pair on both sides, and join the current rows. For a "
+        "key's earlier result, write :with_previous(\"1w\") after the aggregate",
         j->label, j->shifted->text, j->shifted->text,
         (int64_t)j->shift > 0 ? "an earlier" : "a later");
     warn_of_keys(j, text);

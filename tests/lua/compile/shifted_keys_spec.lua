@@ -7,7 +7,7 @@ local function is_reported(left, right)
       local HOUR = 3600000
       hours:map_keys(|k, v, w| -> %s):join(hours:map_keys(|k, v, w| -> %s)):print()]])
       :format(left, right))
-   return table.concat(plan.notes):find("no rows will match") ~= nil
+   return table.concat(plan.notes):find("no rows will match.*:with_previous%(") ~= nil
 end
 
 it("a shift is found in a list, in a text, and in other units", function()

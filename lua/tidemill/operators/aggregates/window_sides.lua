@@ -78,9 +78,10 @@ function M.find_loss(left, right, way)
 end
 
 local SHIFTED = "%s: no rows will match: one key is shifted to another period, but rows keep their "
-   .. "window, and match only in the same one. On both sides, make the key with map_to_pair("
-   .. "function(k, v, w) return KEY, v end), which drops the window; then join, with :latest() "
-   .. "after results that are final"
+   .. "window, and match only in the same one. To put an earlier result beside each result, write "
+   .. ':with_previous("1w") after the aggregate. For two different streams, make the key '
+   .. "with map_to_pair(function(k, v, w) return KEY, v end), which drops the window; then join, "
+   .. "with :latest() after results that are final"
 
 --- Have the planner check the keys of a join of windows (compile/shifted_keys.lua).
 ---@param name string of the method
