@@ -5,8 +5,6 @@ local abi = require "tidemill.abi"
 local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
-local integers = require "tidemill.values.integers"
-local numbers = require "tidemill.values.numbers"
 local order = require "tidemill.api.order"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -19,14 +17,6 @@ local type, error, next, floor = type, error, next, math.floor
 local M = {}
 
 local SORTED_BY_INSERTION = 16 -- the most entries; LuaJIT does not compile table.sort
-
---- The score of top_keys of events.
-function M.to_score(v)
-   if type(v) == "number" and v == v then return v end
-   if integers.is_one(v) then return (integers.plain(v)) end
-   if numbers.is_exact(v) then return v end
-   error(("needs a number to sort by, not %s"):format(v ~= v and "NaN" or type(v)), 0)
-end
 
 --- Makers of the built-in aggregates. Each has init, add, merge and result, like an aggregate of a
 --- script.

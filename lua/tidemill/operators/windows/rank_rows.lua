@@ -5,15 +5,15 @@
 ---     ranked    ({group, rank, key}, value)                  -> (key, value with its rank)
 ---     level     ({group, score, key}, value)                 -> ({group, score}, {key =, value =})
 ---     matched   (_, {left = {key =, value =}, right = rank}) -> (key, value with its rank)
-local accumulators = require "tidemill.api.stages.accumulators"
 local decimals = require "tidemill.values.decimals"
+local order = require "tidemill.api.order"
 local records = require "tidemill.values.records"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
 local type, error, has_fields = type, error, target_keys.has_fields
-local is_view, null, to_score = views.is_view, values.null, accumulators.to_score
+local is_view, null, to_score = views.is_view, values.null, order.to_score
 
 local M = {}
 
@@ -21,7 +21,7 @@ local M = {}
 ---@param v any
 ---@param n integer
 function M.check_value(v, n)
-   if type(v) == "table" or is_view(v) then
+   if type(v) == "table" and not v[1] or is_view(v) then
       error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
          :format(n), 0)
    end

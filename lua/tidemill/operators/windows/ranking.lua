@@ -7,19 +7,19 @@
 ---
 ---     placed ─┬─ level ─────────────────────────────────── join ─ matched
 ---             └─ the n best ─ each level with its rank ─────┘
-local accumulators = require "tidemill.api.stages.accumulators"
 local changing_join = require "tidemill.operators.changes.join"
 local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
+local order = require "tidemill.api.order"
 local rank_rows = require "tidemill.operators.windows.rank_rows"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
-local is_view, null, to_score = views.is_view, values.null, accumulators.to_score
+local is_view, null, to_score = views.is_view, values.null, order.to_score
 
 local M = {}
 

@@ -3,12 +3,12 @@
 --- and in a cluster it waits for the results of all instances. Changing rows are ranked by the
 --- room operators/changes, and ranking.lua builds groups, ties and ranks from this stage.
 local abi = require "tidemill.abi"
-local accumulators = require "tidemill.api.stages.accumulators"
 local changing = require "tidemill.operators.changes.aggregates"
 local entries = require "tidemill.api.stages.entries"
 local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
+local order = require "tidemill.api.order"
 local rank_rows = require "tidemill.operators.windows.rank_rows"
 local ranking = require "tidemill.operators.windows.ranking"
 local rooms = require "tidemill.api.rooms"
@@ -19,7 +19,7 @@ local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
 
 local ffi, C = abi.ffi, abi.C
-local type, next = type, next
+local type, next, is_above = type, next, order.is_above
 
 local M = {}
 
@@ -61,7 +61,7 @@ local function make_acc(linker, node)
    local f, n, make_entry = node.fn, node.n, entries.maker(linker, node)
    local is_before, forget_keys = make_key_order(linker)
    local function is_better(a, b)
-      if a[SCORE] ~= b[SCORE] then return a[SCORE] > b[SCORE] end
+      if a[SCORE] ~= b[SCORE] then return is_above(a[SCORE], b[SCORE]) end
       if is_before(a[KEY], b[KEY]) then return true end
       return not is_before(b[KEY], a[KEY]) and entries.comes_before(a, b)
    end
@@ -74,7 +74,7 @@ local function make_acc(linker, node)
       end
    end
    local function loses(score, k, last)
-      if score ~= last[SCORE] then return score < last[SCORE] end
+      if score ~= last[SCORE] then return is_above(last[SCORE], score) end
       local is_after = not node.ties and is_before(last[KEY], k)
       forget_keys()
       return is_after
@@ -84,7 +84,7 @@ local function make_acc(linker, node)
    function acc.add(list, v, k, time, i)
       local score = v
       if f then score = f(v, k) else rank_rows.check_value(v, n) end
-      score = accumulators.to_score(score)
+      score = order.to_score(score)
       if list[n] and loses(score, k, list[n]) then return end
       local entry = make_entry(v, time, i)
       entry[SCORE], entry[KEY] = score, k
