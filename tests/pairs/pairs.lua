@@ -52,6 +52,8 @@ local ADVICE = {
    { "move it before that", function(pair) put_time_first(pair) drop_second(pair) end },
    { "write :event_time%(%.%.%.%):", drop_second }, -- the example of the first has done so
    { "Remove this call", drop_second },
+   { "late_records: no record can be late", drop_second },
+   { "Call late_records on the stream before", drop_second },
    { "remove one of the two", drop_second },
    { "give their windows the same slide",
       change("second", "others", 'others:window("30s", "10s")') },

@@ -354,6 +354,15 @@ static const char *why_late(const struct host *h, uint32_t segment)
                        : "late: the watermark had passed its time";
 }
 
+/* Whether late_records of the script gets the record. A retried letter may begin after that
+ * branch. */
+static bool is_given_to_script(const struct host *h, uint32_t segment)
+{
+    const struct graph_segment *s = &h->graph->segments[segment];
+    return s->terminal == TERMINAL_STAGE && !h->epoch.is_retry &&
+           settings_flag(&h->graph->stages[s->to].settings, "gives_late");
+}
+
 int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e)
 {
     const char *why = why_late(h, segment);
@@ -364,6 +373,9 @@ int dead_letter_of_late(struct host *h, uint32_t segment, struct error *e)
     h->counts.operators[at.operator_id].late++;
     if (host_observer != NULL) {
         host_observer->element_lost(h, segment, &at, "late", why);
+    }
+    if (is_given_to_script(h, segment)) {
+        return 0;
     }
     record_location_count(h, REASON_LATE, at.operator_id, why, &place);
     if (h->graph->options.late == LATE_DROP) {

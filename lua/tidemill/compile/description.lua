@@ -85,8 +85,12 @@ end
 --- What the dead letters of a stage depend on (engine/pipeline/script/letters/).
 ---@param described table
 ---@param node table
-local function describe_letters(described, node)
+---@param plan table
+local function describe_letters(described, node, plan)
    local settings = described.settings or {}
+   for _, reader in ipairs(node.late_readers or {}) do
+      settings.gives_late = settings.gives_late or plan.operators[reader.id].needed
+   end
    settings.has_calls, settings.asks_server = stages.of(node).has_calls, node.asks_server
    settings.takes_values = settings.takes_values or node.asks_server
    described.settings = settings
@@ -150,7 +154,7 @@ local function describe_stage(plan, node)
    described.reads_changes = node.reads_changes
    local combine = not node.reads_changes and node.combine
    described.combine, described.has_seal = combine or "lua", combine == "lua" and not node.ranked
-   describe_letters(described, node)
+   describe_letters(described, node, plan)
    described.settings.drops_fields = node.kept_fields and true
    described.settings.may_mean_history = node.may_mean_history
    describe_times(described, plan, node)

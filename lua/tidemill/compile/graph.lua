@@ -9,9 +9,12 @@ M.inputs_of = inputs_of
 
 M.label = step_names.label
 
+--- A reader of late records also needs the stage for which they are late.
+local function needs_of(node) return node.late_for and { node.late_for } or inputs_of(node) end
+
 --- The nodes that lead to an output, as a set; the others never run.
 function M.find_needed(job)
-   return (select(2, collections.reached(collections.having(job.nodes, "output"), inputs_of)))
+   return (select(2, collections.reached(collections.having(job.nodes, "output"), needs_of)))
 end
 
 --- For each node, the needed nodes that read it, in order of definition.

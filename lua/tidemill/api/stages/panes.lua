@@ -184,7 +184,7 @@ local function enter_batch(w, node, t)
 end
 
 --- Write the record's pane into p.
-local function find_pane(w, node, t)
+function M.find_pane(w, node, t)
    if node.window.is_by_batch then enter_batch(w, node, t) end
    if node.window.is_endless then
       w:add("local p = 0")
@@ -197,6 +197,8 @@ end
 
 --- Refuse a late record: all its windows had ended at the watermark before this epoch. If the job
 --- drops late records, only the first one of an epoch goes to C, which notes its place.
+--- The operator late_records repeats the test `late`. It finds a stage by its window, by
+--- `refuses_late` of its node, or by the function `judges_time(node)` of its kind.
 function M.refuse_late(w, node, late)
    w:upvalue("is_late", { kind = "runtime" })
    w:add("if %s then", late)
@@ -219,7 +221,7 @@ end
 ---@param judged string? the variable that says whether the record is late; the pane by default
 function M.enter(w, node, t, judged)
    local pointer = w:table(t, "pointer")
-   find_pane(w, node, t)
+   M.find_pane(w, node, t)
    if not node.window.is_endless and not node.window.is_by_batch then
       M.refuse_late(w, node, ("%s < %s.needed_ms"):format(judged or "p", pointer))
    end

@@ -7,6 +7,8 @@ local VALUE = { "f?", READER,
    "The name of a field, or a function of the value and the key. The default is the value itself." }
 local NUMBER = { "f?", READER,
    "The name of a field, or a function that returns a number. The default is the value itself." }
+local ORDERED = { "f?", READER, "The name of a field, or a function that returns a number, a "
+   .. "string or a list. The default is the value itself." }
 
 --- The first parameter of an aggregate whose second one takes its place if it is left out.
 ---@param second string the type of that parameter
@@ -101,7 +103,7 @@ local stream = {
       parameters = {
          { "n", "integer", "How many keys, up to 1,000,000." },
          { "f?", "table|" .. READER, "The name of a field, or a function that "
-            .. "returns the number to rank by. Without it, the values are ranked.",
+            .. "returns the number, string or list to rank by. Without it, the values are ranked.",
             can_be_skipped = true },
          { "options?" },
       },
@@ -133,6 +135,21 @@ local stream = {
       example = "windows:sum():top_keys(10)",
       page = PAGE .. "#the-largest-keys",
    },
+   late_records = {
+      summary = "Gives the records that were late for the steps before it, each as "
+         .. "`{operator =, key =, value =, time_ms =}`.",
+      parameters = { { "options?" } },
+      result = STREAM,
+      options = {
+         from = {
+            type = "table", shape = STREAM .. "|" .. STREAM .. "[]", otherwise = "the sources",
+            help = "Covers only the steps after this stream, or after these streams.",
+         },
+      },
+      example = "windows:count():late_records()",
+      page = "late-records.md#late-records-as-a-stream",
+      is = "operator", code = "late_records", depends_on = "batches",
+   },
    rank_row = {
       summary = "Changes the key of a row before and after the ranking of top_keys.",
       is_hidden = true, is = "operator", code = "rank_rows:rank_row",
@@ -151,12 +168,12 @@ local windows = {
       parameters = { NUMBER }, result = STREAM, example = "windows:sum()", page = AGGREGATES,
    },
    min = {
-      summary = "Emits the smallest number of each key and window.",
-      parameters = { NUMBER }, result = STREAM, example = "windows:min()", page = AGGREGATES,
+      summary = "Emits the smallest value of each key and window.",
+      parameters = { ORDERED }, result = STREAM, example = "windows:min()", page = AGGREGATES,
    },
    max = {
-      summary = "Emits the largest number of each key and window.",
-      parameters = { NUMBER }, result = STREAM, page = AGGREGATES,
+      summary = "Emits the largest value of each key and window.",
+      parameters = { ORDERED }, result = STREAM, page = AGGREGATES,
       example = 'events:key_by("device"):tumbling("1m"):max("temperature")',
    },
    avg = {
@@ -234,7 +251,7 @@ local windows = {
    top = {
       summary = "Emits a list of the `n` largest values of each key and window, largest first. Of "
          .. "equal values, the earlier one comes first.",
-      parameters = { { "n", "integer", "How many values, up to 1,000,000." }, NUMBER,
+      parameters = { { "n", "integer", "How many values, up to 1,000,000." }, ORDERED,
          { "options?" } },
       result = STREAM,
       groups = { "migration" },
