@@ -106,7 +106,16 @@ local RANK = "function(v, k) return v * 1000 + k end"
 local RANKED = "SELECT k, v, t FROM (SELECT *, row_number() OVER (%s ORDER BY v * 1000 + k DESC) "
    .. "AS place FROM (%s)) WHERE place <= 3"
 
+local TIED = ':top_keys(2, function(v) return v % 4 end, { ties = true, rank = true, '
+   .. 'partition_by = function(_, k) return k % 2 end }):named("$0_top")\n'
+   .. "   :map_values(function(r) return (r.value * 3 + r.rank) % 1009 end)"
+local TIED_SQL = "SELECT k, (v * 3 + place) %% 1009 AS v, t FROM (SELECT *, rank() OVER "
+   .. "(PARTITION BY k %% 2%s ORDER BY v %% 4 DESC) AS place FROM (%s)) WHERE place <= 2"
+
 function operators.top_keys(g, s)
+   if random(2) == 1 then
+      return add(g, { s }, "$1" .. TIED, TIED_SQL:format("", "SELECT * FROM $1"))
+   end
    return add(g, { s }, ('$1:top_keys(3, %s):named("$0")'):format(RANK),
       RANKED:format("", "SELECT * FROM $1"))
 end
@@ -128,6 +137,8 @@ function operators.window(g, s)
    if random(3) == 1 then
       lua = lua .. (':top_keys(3, %s):named("$0_top")'):format(RANK)
       sql = RANKED:format("PARTITION BY t", sql)
+   elseif random(4) == 1 then
+      lua, sql = lua .. TIED, TIED_SQL:format(", t", sql)
    elseif random(2) == 1 then
       lua = lua .. ':with_previous("4s"):named("$0_back")'
          .. ":map_values(function(r) return (r.value + 3 * (r.previous or 1)) % 1009 end)"
