@@ -22,6 +22,8 @@ STEPS = [
     'keyed:tumbling("1h"):increase("i")',
     'keyed:in_time_order()',
     'keyed:over("1h"):count()',
+    'keyed:over { rows = 2 }:sum("n")',
+    'keyed:tumbling("1h"):count():top_keys(1, { rank = true }):with_previous()',
     'keyed:map_with_state(|_, e| -> e.i, { order = "time" })',
     'keyed:match({ { "a", |e| -> e.n > 1 }, { "b", |e| -> e.n < 2 } }, { within = "1h" })',
     'keyed:alert { when = |e| -> e.n > 1, hold = "1h" }',
