@@ -30,12 +30,13 @@ local function has_own_windows(node)
       and not node.stands_for and not node.inner
 end
 
---- Whether the loop that feeds an input of a stage refuses late records.
+--- Whether the loop that feeds an input of a stage refuses late records. If only one of two inputs
+--- does, the node has its number in `judged_input`.
 ---@param node table
 ---@param input integer from 1
 ---@return boolean?
 local function judges(node, input)
-   if node.reads_changes or node.reads_table and input == 2 then return false end
+   if node.reads_changes or (node.judged_input or input) ~= input then return false end
    local judges_time = stages.of(node).judges_time
    return has_own_windows(node) or node.refuses_late or judges_time and judges_time(node)
 end
