@@ -1,5 +1,6 @@
 #include "observe/inspect/why.h"
 
+#include "base/min_max.h"
 #include "job/epoch/times_text.h"
 #include "observe/inspect/troubles.h"
 #include "pipeline/data/pack.h"
@@ -103,6 +104,23 @@ static void pack_lags(const struct driver *d, struct buffer *into)
     pack_array_from(into, begin);
 }
 
+/* The stages whose rows wait for more than the watermark. */
+static void pack_waits(const struct times *times, struct buffer *into)
+{
+    const struct graph *g = times->job->graph;
+    size_t begin = into->size;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        const char *reason = settings_text(&g->stages[i].settings, "rows_wait");
+        if (reason != NULL) {
+            pack_map(into, 3);
+            pack_text(into, "operator", graph_json_label(&g->operators[g->stages[i].operator_id]));
+            pack_text(into, "reason", reason);
+            pack_number(into, "complete_until", (double)max_i64(times_in_force(times, i), 0));
+        }
+    }
+    pack_array_from(into, begin);
+}
+
 void inspect_why(struct runner *r, struct buffer *into)
 {
     const struct job *job = &r->now->job;
@@ -112,7 +130,7 @@ void inspect_why(struct runner *r, struct buffer *into)
     uint64_t waiting = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    pack_map(into, 8u + (r->cluster != NULL));
+    pack_map(into, 9u + (r->cluster != NULL));
     if (r->cluster != NULL) {
         pack_text(into, "instance", job->options.share->instance);
     }
@@ -125,6 +143,8 @@ void inspect_why(struct runner *r, struct buffer *into)
     pack_number(into, "unpublished", (double)waiting);
     pack_name(into, "behind");
     pack_lags(&r->now->driver, into);
+    pack_name(into, "waits");
+    pack_waits(times, into);
     pack_name(into, "event_times");
     pack_array(into, times->count);
     for (uint32_t i = 0; i < times->count; i++) {

@@ -79,6 +79,22 @@ local function why_event_time(e)
    M.print_basis(e)
 end
 
+--- Print what the rows of an operator wait for, other than the watermark.
+---@param answer table
+---@param o table an operator, as `stats` answers
+---@param head string
+local function print_wait(answer, o, head)
+   for _, wait in ipairs(answer.waits or {}) do
+      if wait.operator == o.operator then
+         printing.line(head .. wait.reason)
+         if wait.complete_until > 0 then
+            printing.line(("   windows that end up to %s have all their rows"):format(
+               printing.time(wait.complete_until)))
+         end
+      end
+   end
+end
+
 --- The loop that takes most of the time of all loops. @return table? loop, number? its share
 local function slowest(loops)
    local found, most, all = nil, 0, 0
@@ -214,6 +230,9 @@ local function print_why(answer, stats)
       print_batches(answer, stats, "the job")
    end
    for _, e in ipairs(answer.event_times) do why_event_time(e) end
+   for _, o in ipairs(answer.waits and stats.operators or {}) do
+      print_wait(answer, o, printing.step(o) .. ": ")
+   end
 end
 
 --- Whether a text names an operator: by its name, its method, or its whole label.
@@ -264,6 +283,7 @@ local function explain_operators(text, answer, stats, errors)
       if is_meant(o, text) then
          found, has_windows = true, has_windows or declared.is_window(o.operator)
          explain_operator(o, stats)
+         print_wait(answer, o, "   ")
          for _, e in ipairs(errors) do
             if e.operator == o.operator then printing.line("   " .. e.reason) end
          end
