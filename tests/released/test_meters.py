@@ -2,6 +2,7 @@
 import collections
 
 import events
+from messy_meters_oracle import counter_shares, state_shares, totals
 from meters_oracle import Meter, aligned, rounded
 from released import Job, tests_of
 
@@ -29,4 +30,18 @@ class Meters(Job):
         return rows
 
 
-test_a_released_data_directory_goes_on = tests_of(Meters)
+class MessyMeters(Job):
+    name = "messy_meters"
+
+    def wanted(self) -> list:
+        rows, all_events = [], sorted(sum(self.portions(), []), key=lambda e: e["t"])
+        for k in events.keys_of(all_events):
+            readings = [(e["t"], e["v"]) for e in events.of_key(all_events, k)]
+            states = state_shares([(t, v > 8) for t, v in readings], 10 ** 6, all_events[-1]["t"])
+            rows += [[name, events.KEYS[k], rounded(amount), *window]
+                     for name, shares in (("increase", counter_shares(readings, 50)), ("time_in", states))
+                     for window, (amount, _) in totals(shares, WINDOWS["tumbling"]).items()]
+        return rows
+
+
+test_a_released_data_directory_goes_on = tests_of(Meters, MessyMeters)

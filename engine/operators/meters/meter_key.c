@@ -3,6 +3,8 @@
 #include <stddef.h>
 
 #include "base/check.h"
+#include "base/min_max.h"
+#include "operators/meters/meter_counter.h"
 
 static uint64_t end_of_pane(struct meter *m, uint64_t time_ms)
 {
@@ -23,7 +25,7 @@ void meter_find_panes(struct meter *m, struct meter_key *k)
 {
     k->open_end_ms = k->is_open ? end_of_pane(m, k->open_ms) : 0;
     for (struct meter_series *s = k->series; s < k->series + m->count; s++) {
-        s->end_ms = s->is_live ? end_of_pane(m, s->time_ms) : 0;
+        s->end_ms = s->phase == METER_LIVE ? end_of_pane(m, s->time_ms) : 0;
     }
 }
 
@@ -50,12 +52,272 @@ static void give_piece(const struct meter *m, struct meter_key *k, uint32_t seri
     s->known_ms = 0;
 }
 
+static void move_to(struct meter *m, struct meter_key *k, uint32_t series, uint64_t time_ms)
+{
+    struct meter_series *s = &k->series[series];
+    give_piece(m, k, series, s->time_ms);
+    s->phase = METER_LIVE;
+    s->time_ms = time_ms;
+    s->end_ms = end_of_pane(m, time_ms);
+}
+
+static void open_pane(struct meter *m, struct meter_key *k, uint64_t time_ms)
+{
+    if (m->window != NULL && (!k->is_open || time_ms < k->open_ms)) {
+        k->is_open = true;
+        k->open_ms = time_ms;
+        k->open_end_ms = end_of_pane(m, time_ms);
+    }
+}
+
+/* --- intervals --- */
+
+/* What the stretch between from_ms and to_ms adds, of an interval that begins at 0.
+ * @param change  of the series in the whole interval */
+static double amount_of(enum meter_shape shape, double first, double change, double length_ms,
+                        double from_ms, double to_ms)
+{
+    double ms = to_ms - from_ms;
+    if (shape == METER_COUNTER) {
+        return ms == length_ms ? change : change * ms / length_ms;
+    }
+    return (shape == METER_STEPS ? first : first + change * (from_ms + to_ms) / (2 * length_ms)) *
+           ms;
+}
+
+/* Adds the time up to until_ms, in which the series has changed evenly. */
+static void add_interval(struct meter *m, struct meter_key *k, uint32_t series, uint64_t until_ms,
+                         double change)
+{
+    struct meter_series *s = &k->series[series];
+    enum meter_shape shape = m->rules[series].shape;
+    for (uint64_t from_ms = s->time_ms, to_ms; from_ms < until_ms; from_ms = to_ms) {
+        to_ms = min_u64(s->end_ms, until_ms);
+        s->amount += amount_of(shape, s->value, change, (double)(until_ms - s->time_ms),
+                               (double)(from_ms - s->time_ms), (double)(to_ms - s->time_ms));
+        s->known_ms += to_ms - from_ms;
+        if (to_ms == s->end_ms || m->is_eager) {
+            give_piece(m, k, series, m->window == NULL ? to_ms : from_ms);
+        }
+        s->end_ms = to_ms == s->end_ms ? end_of_pane(m, to_ms) : s->end_ms;
+    }
+    s->time_ms = until_ms;
+}
+
+/* --- counters --- */
+
+/* Count a reading. After a gap, one pane gets the increase, and its time too, for the sake of
+ * rates. If the series rests, the pane of read_ms may be complete, so that is the latest record's.
+ */
+static void count(struct meter *m, struct meter_key *k, uint32_t series, uint64_t read_ms,
+                  double value, double increase)
+{
+    struct meter_series *s = &k->series[series];
+    bool is_live = s->phase == METER_LIVE;
+    if (is_live && s->time_ms == s->read_ms && read_ms - s->read_ms <= m->rules[series].gap_ms) {
+        add_interval(m, k, series, read_ms, increase);
+    } else {
+        move_to(m, k, series, is_live ? read_ms : k->last_ms);
+        s->amount = increase;
+        s->known_ms = read_ms - s->read_ms;
+        if (m->is_eager) {
+            give_piece(m, k, series, s->time_ms);
+        }
+    }
+    s->read_ms = read_ms;
+    s->value = value;
+}
+
+static void believe(struct meter *m, struct meter_key *k, uint32_t series, uint64_t read_ms,
+                    double value)
+{
+    const struct meter_series *s = &k->series[series];
+    double range = m->rules[series].rolls_over_at;
+    if (value < s->value) {
+        bool is_high =
+            m->rules[series].doubts_leaps && counter_fall_is_costly(s->value, value, range);
+        enum meter_event_kind reset = is_high ? METER_HIGH_RESET : METER_RESET;
+        tell(m, counter_rolls_over(s->value, value, range) ? METER_ROLL_OVER : reset, series,
+             s->read_ms);
+    }
+    count(m, k, series, read_ms, value, counter_increase(s->value, value, range));
+}
+
+static void believe_leap(struct meter *m, struct meter_key *k, uint32_t series)
+{
+    struct meter_series *s = &k->series[series];
+    double before = s->value;
+    believe(m, k, series, s->other_ms, s->other);
+    s->doubt = METER_LEAPT;
+    s->other = before;
+}
+
+/* The counter is back where it was before a leap that has been counted. */
+static void take_back(struct meter *m, struct meter_key *k, uint32_t series, double value)
+{
+    struct meter_series *s = &k->series[series];
+    double counted = counter_increase(s->other, s->value, m->rules[series].rolls_over_at);
+    double high = value > s->other ? value : s->other;
+    tell(m, counted > 0 && m->window != NULL ? METER_TAKEN_BACK : METER_GLITCH, series, s->read_ms);
+    count(m, k, series, k->last_ms, high, high - s->other - counted);
+    s->doubt = METER_SURE;
+}
+
+/* A running result cannot wait for a reading, so it counts a rise, and may take it back. */
+static void doubt_leap(struct meter *m, struct meter_key *k, uint32_t series, double value)
+{
+    struct meter_series *s = &k->series[series];
+    if (s->phase == METER_RESTS) {
+        move_to(m, k, series, k->last_ms);
+    }
+    s->doubt = METER_WAITS;
+    s->other_ms = k->last_ms;
+    s->other = value;
+    if (m->window == NULL && value > s->value) {
+        believe_leap(m, k, series);
+    }
+}
+
+/* A meter that boots may send 0 several times, and then its old value. */
+static bool is_back(const struct meter_series *s, double value)
+{
+    return s->doubt == METER_ZEROED
+               ? counter_is_near(value, s->other)
+               : s->doubt == METER_LEAPT && counter_is_glitch(s->other, s->value, value);
+}
+
+static void judge(struct meter *m, struct meter_key *k, uint32_t series, double value)
+{
+    struct meter_series *s = &k->series[series];
+    if (is_back(s, value)) {
+        take_back(m, k, series, value);
+    } else if (counter_leaps(s->value, value)) {
+        doubt_leap(m, k, series, value);
+    } else if (value < s->value) {
+        tell(m, s->doubt == METER_DIPPED ? METER_LONG_DIP : METER_GLITCH, series, s->read_ms);
+        count(m, k, series, k->last_ms, s->value, 0);
+        s->doubt = METER_DIPPED;
+    } else {
+        count(m, k, series, k->last_ms, value, value - s->value);
+        s->doubt = s->doubt != METER_SURE && value == 0 ? METER_ZEROED : METER_SURE;
+    }
+}
+
+static void read_counter(struct meter *m, struct meter_key *k, uint32_t series, double value)
+{
+    struct meter_series *s = &k->series[series];
+    bool waits = s->doubt == METER_WAITS;
+    if ((waits ? s->other_ms : s->read_ms) == k->last_ms) {
+        return; /* a second reading of one time would pass for a reset, or confirm a glitch */
+    }
+    if (waits && counter_is_glitch(s->value, s->other, value)) {
+        tell(m, METER_GLITCH, series, s->read_ms);
+        s->doubt = METER_SURE;
+    } else if (waits) {
+        believe_leap(m, k, series);
+    }
+    if (m->rules[series].doubts_leaps) {
+        judge(m, k, series, value);
+    } else {
+        believe(m, k, series, k->last_ms, value);
+        s->doubt = METER_SURE;
+    }
+}
+
+/* --- series that hold --- */
+
+static bool holds(const struct meter_rule *rule)
+{
+    return rule->gap_ms == 0;
+}
+
+/* The end of an earlier run's input has closed panes beyond the series' time. */
+static void skip_closed_panes(struct meter *m, struct meter_key *k, uint32_t series)
+{
+    if (k->series[series].end_ms <= m->closed_ms) {
+        int64_t scaled_ms = window_scaled(m->window, (int64_t)m->closed_ms);
+        int64_t start_ms = window_time(m->window, scaled_ms - scaled_ms % m->window->pane_ms);
+        move_to(m, k, series, (uint64_t)start_ms);
+        k->last_ms = max_u64(k->last_ms, (uint64_t)start_ms);
+    }
+}
+
+static void hold_until(struct meter *m, struct meter_key *k, uint32_t series, uint64_t until_ms)
+{
+    if (k->series[series].time_ms < until_ms) {
+        open_pane(m, k, k->series[series].time_ms);
+        add_interval(m, k, series, until_ms, 0);
+        k->last_ms = max_u64(k->last_ms, until_ms);
+    }
+}
+
+/* Only whole panes are added, so that no sum depends on the batches. */
+static void advance_held(struct meter *m, struct meter_key *k, uint32_t series, uint64_t now_ms)
+{
+    struct meter_series *s = &k->series[series];
+    uint64_t limit_ms = s->read_ms + m->rules[series].forget_ms;
+    skip_closed_panes(m, k, series);
+    while (s->end_ms <= min_u64(now_ms, limit_ms)) {
+        reach(m, s->end_ms);
+        hold_until(m, k, series, s->end_ms);
+    }
+    if (limit_ms < now_ms) {
+        hold_until(m, k, series, limit_ms);
+        give_piece(m, k, series, s->time_ms);
+        tell(m, METER_FORGOTTEN, series, s->read_ms);
+        reach(m, limit_ms + 1);
+        s->phase = METER_ABSENT;
+    }
+}
+
 /* --- time passes --- */
 
 static void end_series(const struct meter *m, struct meter_key *k, uint32_t series)
 {
-    give_piece(m, k, series, k->series[series].time_ms);
-    k->series[series].is_live = false;
+    struct meter_series *s = &k->series[series];
+    give_piece(m, k, series, s->time_ms);
+    if (s->doubt == METER_WAITS) {
+        tell(m, METER_UNDECIDED, series, s->other_ms);
+    }
+    s->phase = m->rules[series].forget_ms > m->rules[series].gap_ms ? METER_RESTS : METER_ABSENT;
+}
+
+/* Whether a leap counts if no reading comes in time to decide. */
+static bool has_likely_leap(const struct meter_series *s, const struct meter_rule *rule)
+{
+    return s->doubt == METER_WAITS &&
+           !counter_fall_is_costly(s->value, s->other, rule->rolls_over_at);
+}
+
+/* A pane cannot wait any longer for the series. */
+static void pass_gap(struct meter *m, struct meter_key *k, uint32_t series)
+{
+    const struct meter_series *s = &k->series[series];
+    reach(m, s->time_ms + m->rules[series].gap_ms + 1);
+    if (has_likely_leap(s, &m->rules[series])) {
+        believe_leap(m, k, series);
+    } else {
+        tell(m, METER_GAP, series, s->time_ms);
+        end_series(m, k, series);
+    }
+}
+
+static void advance_series(struct meter *m, struct meter_key *k, uint32_t series, uint64_t now_ms)
+{
+    struct meter_series *s = &k->series[series];
+    const struct meter_rule *rule = &m->rules[series];
+    if (s->phase == METER_LIVE && holds(rule)) {
+        advance_held(m, k, series, now_ms);
+        return;
+    }
+    while (s->phase == METER_LIVE && s->time_ms + rule->gap_ms < now_ms) {
+        pass_gap(m, k, series);
+    }
+    if (s->phase == METER_RESTS && s->time_ms + rule->forget_ms < now_ms) {
+        tell(m, METER_FORGOTTEN, series, s->time_ms);
+        reach(m, s->time_ms + rule->forget_ms + 1);
+        s->phase = METER_ABSENT;
+    }
 }
 
 /* @return the end of the last pane that it has completed, or 0 */
@@ -75,27 +337,47 @@ void meter_advance(struct meter *m, struct meter_key *k, uint64_t now_ms)
 {
     uint64_t until_ms = now_ms > m->wait_ms ? now_ms - m->wait_ms : 0;
     for (uint32_t i = 0; i < m->count; i++) {
-        const struct meter_series *s = &k->series[i];
-        if (s->is_live && s->time_ms + m->rules[i].gap_ms < now_ms) {
-            tell(m, METER_GAP, i, s->time_ms);
-            reach(m, s->time_ms + m->rules[i].gap_ms + 1);
-            end_series(m, k, i);
-        } else if (s->is_live && s->time_ms < until_ms) {
-            until_ms = s->time_ms;
+        advance_series(m, k, i, now_ms);
+        if (k->series[i].phase == METER_LIVE) {
+            until_ms = min_u64(until_ms, k->series[i].time_ms);
         }
     }
     uint64_t end_ms = complete_panes(m, k, until_ms);
     reach(m, end_ms == 0 ? 0 : end_ms + m->wait_ms);
 }
 
-void meter_finish(struct meter *m, struct meter_key *k)
+static void finish_series(struct meter *m, struct meter_key *k, uint32_t series, uint64_t end_ms)
 {
+    const struct meter_series *s = &k->series[series];
+    if (holds(&m->rules[series])) {
+        hold_until(m, k, series, min_u64(end_ms, s->read_ms + m->rules[series].forget_ms));
+        give_piece(m, k, series, s->time_ms);
+        return;
+    }
+    if (has_likely_leap(s, &m->rules[series])) {
+        believe_leap(m, k, series);
+    }
+    end_series(m, k, series);
+}
+
+void meter_finish(struct meter *m, struct meter_key *k, uint64_t end_ms)
+{
+    end_ms = max_u64(end_ms, k->is_open ? k->last_ms : 0);
     for (uint32_t i = 0; i < m->count; i++) {
-        if (k->series[i].is_live) {
-            end_series(m, k, i);
+        if (k->series[i].phase == METER_LIVE) {
+            finish_series(m, k, i, end_ms);
         }
     }
     (void)complete_panes(m, k, METER_NEVER);
+}
+
+static uint64_t due_of_series(const struct meter_rule *rule, const struct meter_series *s)
+{
+    if (s->phase != METER_LIVE) {
+        return s->phase == METER_RESTS ? s->time_ms + rule->forget_ms + 1 : METER_NEVER;
+    }
+    return holds(rule) ? min_u64(s->end_ms, s->read_ms + rule->forget_ms + 1)
+                       : s->time_ms + rule->gap_ms + 1;
 }
 
 uint64_t meter_due(const struct meter *m, const struct meter_key *k)
@@ -104,14 +386,10 @@ uint64_t meter_due(const struct meter *m, const struct meter_key *k)
     bool waits_for_end = k->is_open;
     for (uint32_t i = 0; i < m->count; i++) {
         const struct meter_series *s = &k->series[i];
-        if (s->is_live) {
-            uint64_t gap_end_ms = s->time_ms + m->rules[i].gap_ms + 1;
-            due_ms = gap_end_ms < due_ms ? gap_end_ms : due_ms;
-            waits_for_end = waits_for_end && s->time_ms >= k->open_end_ms;
-        }
+        due_ms = min_u64(due_ms, due_of_series(&m->rules[i], s));
+        waits_for_end = waits_for_end && (s->phase != METER_LIVE || s->time_ms >= k->open_end_ms);
     }
-    return waits_for_end && k->open_end_ms + m->wait_ms < due_ms ? k->open_end_ms + m->wait_ms
-                                                                 : due_ms;
+    return waits_for_end ? min_u64(due_ms, k->open_end_ms + m->wait_ms) : due_ms;
 }
 
 /* --- readings --- */
@@ -119,71 +397,29 @@ uint64_t meter_due(const struct meter *m, const struct meter_key *k)
 void meter_begin_record(struct meter *m, struct meter_key *k, uint64_t time_ms)
 {
     if (time_ms < k->last_ms) { /* the watermark was taken back */
-        meter_finish(m, k);
+        meter_finish(m, k, k->last_ms);
+        for (uint32_t i = 0; i < m->count; i++) {
+            k->series[i].phase = METER_ABSENT;
+        }
     }
     meter_advance(m, k, time_ms);
     reach(m, time_ms); /* more records of that time may follow */
     k->last_ms = time_ms;
-    if (!k->is_open && m->window != NULL) {
-        k->is_open = true;
-        k->open_ms = time_ms;
-        k->open_end_ms = end_of_pane(m, time_ms);
-    }
-}
-
-/* A counter that rolls over falls by nearly all of its range. A smaller fall is a reset. */
-static double increase_to(const struct meter *m, const struct meter_series *s, uint32_t series,
-                          double value)
-{
-    if (value >= s->value) {
-        return value - s->value;
-    }
-    double range = m->rules[series].rolls_over_at;
-    bool rolls_over = s->value < range && s->value - value > range / 2;
-    tell(m, rolls_over ? METER_ROLL_OVER : METER_RESET, series, s->time_ms);
-    return rolls_over ? range - s->value + value : value;
-}
-
-/* What the stretch between from_ms and to_ms adds, of an interval that begins at 0.
- * @param change  of the series in the whole interval */
-static double amount_of(enum meter_shape shape, double first, double change, double length_ms,
-                        double from_ms, double to_ms)
-{
-    double ms = to_ms - from_ms;
-    if (shape == METER_COUNTER) {
-        return ms == length_ms ? change : change * ms / length_ms;
-    }
-    return (shape == METER_STEPS ? first : first + change * (from_ms + to_ms) / (2 * length_ms)) *
-           ms;
-}
-
-static void add_interval(struct meter *m, struct meter_key *k, uint32_t series, double value)
-{
-    struct meter_series *s = &k->series[series];
-    enum meter_shape shape = m->rules[series].shape;
-    double change = shape == METER_COUNTER ? increase_to(m, s, series, value) : value - s->value;
-    for (uint64_t from_ms = s->time_ms, to_ms; from_ms < k->last_ms; from_ms = to_ms) {
-        to_ms = s->end_ms < k->last_ms ? s->end_ms : k->last_ms;
-        s->amount += amount_of(shape, s->value, change, (double)(k->last_ms - s->time_ms),
-                               (double)(from_ms - s->time_ms), (double)(to_ms - s->time_ms));
-        s->known_ms += to_ms - from_ms;
-        if (to_ms == s->end_ms || m->is_eager) {
-            give_piece(m, k, series, m->window == NULL ? to_ms : from_ms);
-        }
-        s->end_ms = to_ms == s->end_ms ? end_of_pane(m, to_ms) : s->end_ms;
-    }
+    open_pane(m, k, time_ms);
 }
 
 void meter_read(struct meter *m, struct meter_key *k, uint32_t series, double value)
 {
     struct meter_series *s = &k->series[series];
-    if (!s->is_live) {
-        *s = (struct meter_series){.is_live = true, .end_ms = end_of_pane(m, k->last_ms)};
-    } else if (s->time_ms < k->last_ms) {
-        add_interval(m, k, series, value);
+    if (s->phase == METER_ABSENT) {
+        *s = (struct meter_series){0};
+        move_to(m, k, series, k->last_ms);
     } else if (m->rules[series].shape == METER_COUNTER) {
-        return; /* a lower reading of the same time would pass for a reset */
+        read_counter(m, k, series, value);
+        return;
+    } else {
+        add_interval(m, k, series, k->last_ms, value - s->value);
     }
-    s->time_ms = k->last_ms;
+    s->read_ms = k->last_ms;
     s->value = value;
 }

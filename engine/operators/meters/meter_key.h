@@ -9,6 +9,10 @@
  *
  * A pane is *complete* when it has ended and no series can add to it any more.
  *
+ * After max_gap a series ends, unless it is a counter's. That one *rests*: it delays no pane, and
+ * its next reading gives the whole increase to that reading's pane. A series that *holds* has no
+ * max_gap. It needs no next reading, and gives its piece when the pane ends.
+ *
  * Pure. @thread any
  */
 #pragma once
@@ -44,33 +48,65 @@ static inline bool meter_is_source(double given_id, uint64_t id)
 struct meter_rule {
     uint64_t id;
     enum meter_shape shape;
-    uint64_t gap_ms;
+    uint64_t gap_ms;      /**< 0: the series holds */
+    uint64_t forget_ms;   /**< how long a series rests or holds after a reading; at least gap_ms */
     double rolls_over_at; /**< 0: it never does */
+    bool doubts_leaps;    /**< meter_counter.h; else each fall is a reset or a roll-over */
+};
+
+/** These are stored, like the next. */
+enum meter_phase { METER_ABSENT, METER_LIVE, METER_RESTS };
+
+/** What the next reading of a counter decides. */
+enum meter_doubt {
+    METER_SURE,
+    METER_WAITS,  /**< `other` is a leap at other_ms that has not been counted */
+    METER_LEAPT,  /**< `value` is a leap from `other` that has been counted */
+    METER_ZEROED, /**< the counter has fallen from `other`, and each reading since was 0 */
+    METER_DIPPED, /**< the latest reading was below `value` */
 };
 
 struct meter_series {
-    bool is_live;     /**< the next reading may still come in time; else the rest is void */
-    uint64_t time_ms; /**< of the latest reading */
+    enum meter_phase phase; /**< METER_ABSENT: the rest is void */
+    enum meter_doubt doubt;
+    uint64_t read_ms; /**< of the latest reading that counts */
     double value;
-    uint64_t end_ms; /**< of the pane that time_ms is in */
-    double amount;   /**< of that pane, and not given yet; likewise the next */
+    uint64_t other_ms;
+    double other;
+    uint64_t time_ms; /**< it adds nothing before this time any more; at least read_ms */
+    uint64_t end_ms;  /**< of the pane that time_ms is in */
+    double amount;    /**< of that pane, and not given yet; likewise the next */
     uint64_t known_ms;
 };
 
 struct meter_key {
-    uint64_t last_ms; /**< of the latest record */
+    uint64_t last_ms; /**< of the latest record, or as far as a series has held */
     bool is_open;     /**< the pane of last_ms is not complete */
     uint64_t open_ms; /**< a time in the first pane that is not complete */
     uint64_t open_end_ms;
     struct meter_series series[METER_SERIES_MAX];
 };
 
-enum meter_event_kind { METER_PIECE, METER_COMPLETE, METER_GAP, METER_RESET, METER_ROLL_OVER };
+enum meter_event_kind {
+    METER_PIECE,
+    METER_COMPLETE,
+    METER_GAP,
+    METER_RESET,
+    METER_HIGH_RESET, /**< a confirmed reset, for which counter_fall_is_costly is true */
+    METER_ROLL_OVER,
+    METER_GLITCH,
+    METER_LONG_DIP,   /**< a glitch that follows a dip */
+    METER_TAKEN_BACK, /**< a glitch whose increase a window has got */
+    METER_FORGOTTEN,  /**< a series has rested or held for forget_ms */
+    METER_UNDECIDED,  /**< no reading has followed a costly fall, by max_gap or the end of the input
+                       */
+    METER_EVENT_KINDS
+};
 
 struct meter_event {
     enum meter_event_kind kind;
     uint32_t series;
-    uint64_t time_ms; /**< a time in the pane; or that of the reading before a gap or a fall */
+    uint64_t time_ms; /**< a time in the pane; of other events, that of the latest reading */
     double amount;    /**< of a piece, like the next */
     uint64_t known_ms;
 };
@@ -82,6 +118,7 @@ struct meter {
     const struct window_shape *window; /**< NULL: there is one pane, which never ends */
     bool is_eager;                     /**< each interval gives its pieces at once */
     uint64_t wait_ms;                  /**< no pane is complete sooner than this after its end */
+    uint64_t closed_ms;                /**< the window's watermark before the epoch */
     void (*tell)(void *context, const struct meter_event *event);
     void *context;
 
@@ -99,8 +136,11 @@ void meter_begin_record(struct meter *m, struct meter_key *k, uint64_t time_ms);
 void meter_read(struct meter *m, struct meter_key *k, uint32_t series, double value);
 /** No more records before this time will come. */
 void meter_advance(struct meter *m, struct meter_key *k, uint64_t now_ms);
-/** No more records will come: gives all that the key has, and leaves it empty. */
-void meter_finish(struct meter *m, struct meter_key *k);
+/**
+ * The input has ended at a time: gives all that the key has, and completes its panes. Series that
+ * rest or hold stay for a later run.
+ */
+void meter_finish(struct meter *m, struct meter_key *k, uint64_t end_ms);
 
 /** Returns the first time at which meter_advance has something to do. METER_NEVER: the key is
  * empty. */

@@ -6,13 +6,15 @@
 #include "pipeline/data/msgpack_member.h"
 #include "pipeline/flow/share.h"
 #include "pipeline/stage/types/state_note.h"
+#include "pipeline/stage/types/state_values.h"
 
 #define OPEN_AT      16
 #define HEAD_BYTES   24
 #define SERIES_BYTES 40
+#define HAS_MORE     ((uint64_t)1 << 63) /* in the id of a series */
 
 const struct value_type meter_value_type = {.indexed_at = 0, .keys_recur = true};
-static const struct note_type note_of_counts = {NOTE_OF_COUNTS, .numbers = 3};
+static const struct note_type note_of_counts = {NOTE_OF_COUNTS, .numbers = 6, .added = 3};
 
 static int damaged(struct error *e)
 {
@@ -26,15 +28,35 @@ static bool has_state_size(struct slice bytes)
     return bytes.size >= HEAD_BYTES && (bytes.size - HEAD_BYTES) % SERIES_BYTES == 0;
 }
 
+static bool has_more(const struct meter_series *s)
+{
+    return s->phase != METER_LIVE || s->doubt != METER_SURE || s->read_ms != s->time_ms;
+}
+
+static bool is_sound_series(const struct meter_series *s, uint64_t last_ms)
+{
+    return (s->phase == METER_LIVE || s->phase == METER_RESTS) && s->doubt <= METER_DIPPED &&
+           s->read_ms <= s->time_ms && s->time_ms <= last_ms &&
+           (s->doubt != METER_WAITS || (s->time_ms <= s->other_ms && s->other_ms <= last_ms));
+}
+
 /* @return its id */
 static uint64_t read_series(struct reader *in, struct meter_series *s)
 {
     uint64_t id = reader_u64(in);
-    *s = (struct meter_series){.is_live = true, .time_ms = reader_u64(in)};
+    *s = (struct meter_series){.phase = METER_LIVE, .time_ms = reader_u64(in)};
     s->value = double_of_bits(reader_u64(in));
     s->amount = double_of_bits(reader_u64(in));
     s->known_ms = reader_u64(in);
-    return id;
+    s->read_ms = s->time_ms;
+    if ((id & HAS_MORE) != 0) {
+        s->phase = (enum meter_phase)(reader_u64(in) & UINT8_MAX);
+        s->doubt = (enum meter_doubt)(reader_u64(in) & UINT8_MAX);
+        s->read_ms = reader_u64(in);
+        s->other_ms = reader_u64(in);
+        s->other = double_of_bits(reader_u64(in));
+    }
+    return id & ~HAS_MORE;
 }
 
 /* @return the series with the source and the name of an id; m->count if there is none */
@@ -55,7 +77,8 @@ static void take_renamed(struct reader *in, const struct meter *m, struct meter_
         uint64_t id = read_series(in, &s);
         bool is_taken = find_named(m, id) < m->count;
         for (uint32_t i = 0; i < m->count && !is_taken; i++) {
-            is_taken = !k->series[i].is_live && ((m->rules[i].id ^ id) & ~METER_ID_NAME) == 0;
+            is_taken =
+                k->series[i].phase == METER_ABSENT && ((m->rules[i].id ^ id) & ~METER_ID_NAME) == 0;
             k->series[i] = is_taken ? s : k->series[i];
         }
     }
@@ -76,7 +99,7 @@ int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key
     while (is_sound && reader_left(&in) > 0) {
         struct meter_series s;
         uint32_t i = find_named(m, read_series(&in, &s));
-        is_sound = s.time_ms <= k->last_ms;
+        is_sound = is_sound_series(&s, k->last_ms);
         has_rest = has_rest || i == m->count;
         if (i < m->count) {
             k->series[i] = s;
@@ -88,36 +111,54 @@ int meter_state_read(struct slice bytes, const struct meter *m, struct meter_key
     return is_sound ? 0 : damaged(e);
 }
 
-void meter_state_write(const struct meter *m, const struct meter_key *k, struct buffer *into)
+static void write_numbers(const uint64_t *numbers, size_t size, struct buffer *into)
 {
-    buffer_clear(into);
-    int rc = bytes_add_u64(into, 0);
-    rc = rc == 0 ? bytes_add_u64(into, k->last_ms) : rc;
-    rc = rc == 0 ? bytes_add_u64(into, k->is_open ? k->open_ms : METER_NEVER) : rc;
-    for (uint32_t i = 0; i < m->count; i++) {
-        const struct meter_series *s = &k->series[i];
-        if (s->is_live) {
-            rc = rc == 0 ? bytes_add_u64(into, m->rules[i].id) : rc;
-            rc = rc == 0 ? bytes_add_u64(into, s->time_ms) : rc;
-            rc = rc == 0 ? bytes_add_u64(into, double_bits(s->value)) : rc;
-            rc = rc == 0 ? bytes_add_u64(into, double_bits(s->amount)) : rc;
-            rc = rc == 0 ? bytes_add_u64(into, s->known_ms) : rc;
-        }
+    for (size_t i = 0; i < size / sizeof *numbers; i++) {
+        int rc = bytes_add_u64(into, numbers[i]);
+        check(rc == 0);
     }
-    check(rc == 0);
 }
 
-/* All keys of windows are open, and none of running(). So a shard's first key tells. */
+static void write_series(uint64_t id, const struct meter_series *s, struct buffer *into)
+{
+    const uint64_t usual[] = {has_more(s) ? id | HAS_MORE : id, s->time_ms, double_bits(s->value),
+                              double_bits(s->amount), s->known_ms};
+    write_numbers(usual, sizeof usual, into);
+    if (has_more(s)) {
+        const uint64_t more[] = {s->phase, s->doubt, s->read_ms, s->other_ms,
+                                 double_bits(s->other)};
+        write_numbers(more, sizeof more, into);
+    }
+}
+
+void meter_state_write(const struct meter *m, const struct meter_key *k, struct buffer *into)
+{
+    const uint64_t head[] = {0, k->last_ms, k->is_open ? k->open_ms : METER_NEVER};
+    buffer_clear(into);
+    write_numbers(head, sizeof head, into);
+    for (uint32_t i = 0; i < m->count; i++) {
+        if (k->series[i].phase != METER_ABSENT) {
+            write_series(m->rules[i].id, &k->series[i], into);
+        }
+    }
+}
+
+static bool is_open(struct slice bytes)
+{
+    return !has_state_size(bytes) || bytes_get_u64(bytes.data + OPEN_AT) != METER_NEVER;
+}
+
+static int stop_at_open(void *context, const struct key_item *item, struct error *e)
+{
+    (void)context;
+    (void)e;
+    return is_open(item->value);
+}
+
 bool meter_has_open_keys(const struct stage_task *t)
 {
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
-        OWNED_CURSOR keys;
-        state_cursor_open(&keys, STATE_IN(t, shard), state_area(AREA_VALUE));
-        int rc = state_cursor_next(&keys, NULL);
-        struct slice value = keys.item.value;
-        bool is_open = rc == 1 && (!has_state_size(value) ||
-                                   bytes_get_u64(value.data + OPEN_AT) != METER_NEVER);
-        if (is_open || rc < 0) {
+        if (state_values_each(STATE_IN(t, shard), stop_at_open, NULL, NULL) != 0) {
             return true;
         }
     }
@@ -129,13 +170,16 @@ bool meter_has_open_keys(const struct stage_task *t)
 int meter_counts_add(const struct stage_task *t, struct meter_counts more, struct error *e)
 {
     struct meter_counts sum = {0};
-    if (more.gaps + more.resets + more.roll_overs == 0) {
+    if (memcmp(&more, &sum, sizeof sum) == 0) {
         return 0;
     }
     int rc = state_note_read(STATE_OF(t), &note_of_counts, &sum, e);
     sum.gaps += more.gaps;
     sum.resets += more.resets;
     sum.roll_overs += more.roll_overs;
+    sum.glitches += more.glitches;
+    sum.undecided += more.undecided;
+    sum.forgotten += more.forgotten;
     state_note_write(STATE_OF(t), &note_of_counts, &sum);
     return rc < 0 ? rc : 0;
 }
@@ -145,15 +189,30 @@ void meter_pack_figures(const struct state_place *at, uint32_t shards, struct bu
     struct meter_counts sum = {0};
     state_note_sum(at, shards, &note_of_counts, &sum);
     msgpack_add_name(into, "readings");
-    mill_pack_map(into, 3);
+    mill_pack_map(into, 6);
     msgpack_add_number(into, "gaps", (double)sum.gaps);
     msgpack_add_number(into, "resets", (double)sum.resets);
     msgpack_add_number(into, "roll_overs", (double)sum.roll_overs);
+    msgpack_add_number(into, "glitches", (double)sum.glitches);
+    msgpack_add_number(into, "undecided", (double)sum.undecided);
+    msgpack_add_number(into, "forgotten", (double)sum.forgotten);
 }
 
 /* --- from outside --- */
 
-/* The latest reading of each series, and what its pane has so far. */
+/* The latest reading that counts, what its pane has so far, and a reading that is in doubt. */
+static void show_series(const struct meter_series *s, struct buffer *into)
+{
+    mill_pack_map(into, s->doubt == METER_WAITS ? 5 : 4);
+    msgpack_add_number(into, "amount", s->amount);
+    if (s->doubt == METER_WAITS) {
+        msgpack_add_number(into, "in_doubt", s->other);
+    }
+    msgpack_add_number(into, "known_ms", (double)s->known_ms);
+    msgpack_add_number(into, "time", (double)s->read_ms);
+    msgpack_add_number(into, "value", s->value);
+}
+
 static int show(const struct state_subject *s, const struct key_state *k, struct state_shown *into,
                 struct error *e)
 {
@@ -161,16 +220,15 @@ static int show(const struct state_subject *s, const struct key_state *k, struct
     if (!has_state_size(bytes)) {
         return state_form_damaged(s, e);
     }
+    struct meter_series all[METER_SERIES_MAX];
+    uint32_t count = 0;
     struct reader in = reader_of(slice_after(bytes, HEAD_BYTES));
-    mill_pack_array(&into->value, (uint32_t)(reader_left(&in) / SERIES_BYTES));
-    while (reader_left(&in) > 0) {
-        struct meter_series series;
-        (void)read_series(&in, &series);
-        mill_pack_map(&into->value, 4);
-        msgpack_add_number(&into->value, "amount", series.amount);
-        msgpack_add_number(&into->value, "known_ms", (double)series.known_ms);
-        msgpack_add_number(&into->value, "time", (double)series.time_ms);
-        msgpack_add_number(&into->value, "value", series.value);
+    while (reader_left(&in) > 0 && count < METER_SERIES_MAX) {
+        (void)read_series(&in, &all[count++]);
+    }
+    mill_pack_array(&into->value, count);
+    for (uint32_t i = 0; i < count; i++) {
+        show_series(&all[i], &into->value);
     }
     return 0;
 }

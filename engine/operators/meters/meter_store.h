@@ -2,7 +2,8 @@
  * What the stage of readings keeps in the store, besides the records that it holds:
  *
  *     a key    the type's u64, last_ms u64, open_ms u64 or METER_NEVER; for each
- *              live series: id u64, time u64, value f64, amount f64, known_ms u64
+ *              series: id u64, time u64, value f64, amount f64, known_ms u64; if the top bit of
+ *              the id is set, also phase u64, doubt u64, read_ms u64, other_ms u64, other f64
  *     a note   of each shard: struct meter_counts
  *
  * @thread any
@@ -20,6 +21,9 @@ struct meter_counts {
     uint64_t gaps;
     uint64_t resets;
     uint64_t roll_overs;
+    uint64_t glitches;
+    uint64_t undecided;
+    uint64_t forgotten;
 };
 
 /**

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "operators/meters/bundles.h"
 #include "operators/meters/meter_store.h"
@@ -46,7 +47,8 @@ struct readings {
     struct horizon at;
     bool tells_complete;
     bool passes_records;
-    struct meter_counts counts;
+    uint64_t events[METER_EVENT_KINDS];
+    uint32_t warned[METER_EVENT_KINDS]; /* a bit for each series */
     struct bundles bundles;
     struct state_values values;
 
@@ -59,13 +61,26 @@ struct readings {
     struct buffer value;
 };
 
-/* running() waits for nothing, so neither the clock nor the end of the input ends its series. */
+/* @return METER_NEVER: the input does not end */
+static uint64_t end_of_records(const struct stage_task *t)
+{
+    return t->last_record_ms == WATERMARK_END
+               ? METER_NEVER
+               : not_negative(max_i64(t->last_record_ms, t->earned_ms));
+}
+
+/* running() waits for nothing, so neither the clock nor the end of the input ends its series. The
+ * end of an earlier run may have moved the watermark far beyond the records, and a series that
+ * holds must not follow it there. */
 static struct horizon horizon_of(const struct graph_stage *stage, const struct stage_task *t)
 {
     uint64_t held_ms =
         t->watermark_ms == WATERMARK_END ? METER_NEVER : not_negative(t->watermark_ms);
-    bool is_endless = settings_flag(&stage->settings, "is_endless");
-    return (struct horizon){held_ms, is_endless ? not_negative(t->earned_ms) : held_ms};
+    if (settings_flag(&stage->settings, "is_endless")) {
+        return (struct horizon){held_ms, not_negative(t->earned_ms)};
+    }
+    bool is_cut = held_ms != METER_NEVER && settings_flag(&stage->settings, "has_held_series");
+    return (struct horizon){held_ms, is_cut ? min_u64(held_ms, end_of_records(t)) : held_ms};
 }
 
 /* --- settings --- */
@@ -89,6 +104,8 @@ static void read_rules(const struct stage_chunk *c, struct meter *m)
     m->window = next->is_endless ? NULL : &next->window;
     m->is_eager = settings_flag(s, "is_eager");
     m->wait_ms = settings_count_or_zero(s, "wait_ms");
+    m->closed_ms = not_negative(c->task->before_ms);
+    m->closed_ms -= min_u64(m->closed_ms, settings_count_or_zero(s, "delay_ms"));
     m->count = (uint32_t)settings_count(s, "series");
     check(m->count <= METER_SERIES_MAX);
     for (uint32_t i = 0; i < m->count; i++) {
@@ -96,7 +113,9 @@ static void read_rules(const struct stage_chunk *c, struct meter *m)
             .id = count_of_series(s, "id", i),
             .shape = (enum meter_shape)count_of_series(s, "shape", i),
             .gap_ms = count_of_series(s, "gap_ms", i),
+            .forget_ms = count_of_series(s, "forget_ms", i),
             .rolls_over_at = (double)count_of_series(s, "rolls_over_at", i),
+            .doubts_leaps = count_of_series(s, "doubts_leaps", i) != 0,
         };
     }
 }
@@ -120,45 +139,55 @@ static void give_group(struct readings *r, uint32_t what, const struct mill_cell
     r->rc = stage_chunk_is_full(r->c) ? stage_chunk_flush(r->c, r->error) : 0;
 }
 
-/* @param name  of the setting that has the text after the key */
+/* The settings with the text after the key. A series that lacks one has no such warning. */
+static const char *const warnings[METER_EVENT_KINDS] = {
+    [METER_GAP] = "on_gap",
+    [METER_RESET] = "on_reset",
+    [METER_HIGH_RESET] = "on_high_reset",
+    [METER_LONG_DIP] = "on_long_dip",
+    [METER_TAKEN_BACK] = "on_taken_back",
+    [METER_FORGOTTEN] = "on_forgotten",
+    [METER_UNDECIDED] = "on_undecided",
+};
+
 static void warn_of_key(const struct readings *r, const char *name, uint32_t series)
 {
-    if (r->c->h->options.is_quiet) {
+    if (name == NULL || r->c->h->options.is_quiet) {
         return;
     }
     OWNED char *setting = name_of_setting(name, series);
-    OWNED char *key = stage_key_text(buffer_slice(&r->key));
-    stage_chunk_warn(r->c, name, "the key %.*s %s", STAGE_KEY_SHOWN, key,
-                     settings_text(&r->c->stage->settings, setting));
+    const char *text = settings_text(&r->c->stage->settings, setting);
+    if (text != NULL) {
+        OWNED char *key = stage_key_text(buffer_slice(&r->key));
+        stage_chunk_warn(r->c, name, "the key %.*s %s", STAGE_KEY_SHOWN, key, text);
+    }
 }
 
 static void take_event(void *context, const struct meter_event *event)
 {
     struct readings *r = context;
     struct mill_cell amount = cell_number(event->amount);
-    switch (event->kind) {
-    case METER_PIECE:
+    if (event->kind == METER_PIECE) {
         give_group(r, GIVEN_PIECE + event->series, &amount, event->time_ms, event->known_ms, NULL);
-        break;
-    case METER_COMPLETE:
-        if (r->tells_complete) {
-            give_group(r, GIVEN_COMPLETE, &amount, event->time_ms, 0, NULL);
-        }
-        break;
-    case METER_GAP:
-        if (r->counts.gaps++ == 0) {
-            warn_of_key(r, "on_gap", event->series);
-        }
-        break;
-    case METER_RESET:
-        if (r->counts.resets++ == 0) {
-            warn_of_key(r, "on_reset", event->series);
-        }
-        break;
-    case METER_ROLL_OVER:
-        r->counts.roll_overs++;
-        break;
+    } else if (event->kind == METER_COMPLETE && r->tells_complete) {
+        give_group(r, GIVEN_COMPLETE, &amount, event->time_ms, 0, NULL);
+    } else if ((r->warned[event->kind] >> event->series & 1) == 0) {
+        r->warned[event->kind] |= 1u << event->series;
+        warn_of_key(r, warnings[event->kind], event->series);
     }
+    r->events[event->kind]++;
+}
+
+static struct meter_counts counts_of(const uint64_t *events)
+{
+    return (struct meter_counts){
+        .gaps = events[METER_GAP],
+        .resets = events[METER_RESET] + events[METER_HIGH_RESET],
+        .roll_overs = events[METER_ROLL_OVER],
+        .glitches = events[METER_GLITCH] + events[METER_LONG_DIP] + events[METER_TAKEN_BACK],
+        .undecided = events[METER_UNDECIDED],
+        .forgotten = events[METER_FORGOTTEN],
+    };
 }
 
 /* --- a key --- */
@@ -227,7 +256,8 @@ static int end_key(struct readings *r, struct error *e)
     meter_advance(&r->meter, &r->state,
                   is_end ? not_negative(r->c->task->earned_ms) : r->at.due_ms);
     if (is_end) {
-        meter_finish(&r->meter, &r->state);
+        uint64_t end_ms = end_of_records(r->c->task);
+        meter_finish(&r->meter, &r->state, end_ms == METER_NEVER ? 0 : end_ms);
     }
     write_state(r);
     buffer_clear(&r->key);
@@ -339,7 +369,7 @@ static int run_shard(struct readings *r, struct error *e)
     rc = rc == 0 ? run_keys_before(r, NULL, e) : rc;
     rc = rc == 0 ? stage_chunk_flush(r->c, e) : rc;
     rc = rc == 0 ? state_values_end(&r->values, e) : rc;
-    return rc == 0 ? meter_counts_add(t, r->counts, e) : rc;
+    return rc == 0 ? meter_counts_add(t, counts_of(r->events), e) : rc;
 }
 
 static int run(struct stage_chunk *c, struct error *e)

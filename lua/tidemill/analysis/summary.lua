@@ -13,6 +13,7 @@ local inner = require "tidemill.analysis.inner"
 local lengths = require "tidemill.analysis.lengths"
 local library = require "tidemill.analysis.library"
 local paths = require "tidemill.analysis.paths"
+local presence = require "tidemill.analysis.presence"
 local repeatable = require "tidemill.analysis.repeatable"
 local set_of = require("tidemill.values.collections").set_of
 
@@ -99,6 +100,12 @@ function Summary:members_read(n)
    local objects = first and first.arguments[n]
    return objects and objects[1].members or {}
 end
+
+--- The same with nested fields, and with what it does if one is missing.
+---@param n integer from 1
+---@return tidemill.ReadField[]
+---@return boolean has_computed it also reads a field whose name it computes
+function Summary:fields_read(n) return presence.fields(self:effects().frames, n) end
 
 ---@param n integer from 1
 ---@param name string

@@ -28,7 +28,10 @@ M.NAMES = { "increase", "rate", "time_avg", "integral", "time_in" }
 ---@field fn function?
 ---@field field string?
 ---@field shape integer
----@field max_gap number?
+---@field max_gap number? may be options.FOREVER
+---@field forget_after number?
+---@field doubts_leaps boolean? of a counter: a decrease may be a glitch
+---@field has_chosen_resets boolean
 ---@field rolls_over_at number?
 ---@field unit number?
 local Meter = {}
@@ -60,11 +63,24 @@ function M.make(kind, f, given, what)
       fn = check_function(what, reads, f), field = type(f) == "string" and f or nil,
       shape = reads == "counter" and COUNTER or checked.between == "line" and LINES or STEPS,
       max_gap = checked.max_gap, rolls_over_at = checked.rolls_over_at,
-      unit = checked.per or checked.unit,
+      unit = checked.per or checked.unit, forget_after = checked.forget_after,
+      doubts_leaps = checked.resets == "confirmed",
+      has_chosen_resets = given ~= nil and given.resets ~= nil,
    }, Meter)
 end
 
 function Meter.__call(meter, f, given) return M.make(meter.kind, f, given) end
+
+--- mill.increase without a call stands for mill.increase(). Its defaults depend on the edition, so
+--- it gets them only when a script uses it.
+---@param meter tidemill.Meter
+---@return tidemill.Meter
+function M.called(meter) return meter.reads and meter or M.make(meter.kind) end
+
+--- Whether a reading is the value until the next one.
+---@param meter tidemill.Meter
+---@return boolean
+function M.is_step(meter) return meter.shape == STEPS end
 
 ---@param value any
 ---@return boolean
@@ -81,7 +97,7 @@ end
 
 ---@param mill table
 function M.add(mill)
-   for _, kind in ipairs(M.NAMES) do mill[kind] = M.make(kind) end
+   for _, kind in ipairs(M.NAMES) do mill[kind] = setmetatable({ kind = kind }, Meter) end
 end
 
 return M

@@ -9,7 +9,9 @@ local aggregates = require "tidemill.operators.meters.aggregates"
 local groups = require "tidemill.api.stages.groups"
 local panes = require "tidemill.api.stages.panes"
 local readings = require "tidemill.operators.meters.readings"
+local series_rules = require "tidemill.operators.meters.series"
 local summary = require "tidemill.api.stages.summary"
+local together = require "tidemill.operators.meters.together"
 local units = require "tidemill.api.units"
 local windows = require "tidemill.operators.windows.windows"
 
@@ -93,7 +95,9 @@ local function write_result(w, node)
       local amount, known = ("v[%q]"):format(series.name), ("v[%q]"):format(known_of(series))
       local result = series.result:gsub("%u+",
          { AMOUNT = amount, KNOWN = known, UNIT = ("%.0f"):format(series.unit or 1) })
-      w:add("%s = %s and %s and %s %s = nil", amount, amount, known, result, known)
+      local is_zero = series.kind == "increase" and series_rules.spans_gaps(series)
+      w:add("%s = %s and %s and %s%s %s = nil", amount, amount, known, result,
+         is_zero and " or 0" or "", known)
    end
    w:add(node.is_single and "v = v.value" or ("v[%q], v[%q] = nil, nil"):format(COMPLETE, RECORDS))
    w:constant("keep_object", summary.keep_object)
@@ -115,13 +119,35 @@ function M.KIND.gather(w, node, stage)
    windows.gather(w, node.inner, stage)
 end
 
+--- What a row waits for after its window has ended.
+---@param before table the node of the readings
+---@param plan table
+---@return string
+local function reason_to_wait(before, plan)
+   local gap, kinds, doubts = units.format_duration(before.holds), {}, false
+   if not before.tells_complete and before.reader.window.emit ~= "update"
+      or together.is_needed(before.reader, plan) then
+      return ("its rows come max_gap (%s) after the end of their window, so that each key's next "
+         .. "reading can come first"):format(gap)
+   end
+   for _, series in ipairs(before.series) do
+      local is_new = series.gap_ms > 0 and not kinds[series.kind]
+      if is_new then kinds[series.kind], kinds[#kinds + 1] = true, series.kind end
+      doubts = doubts or series.doubts_leaps
+   end
+   return ("a row waits for its key's next reading for %s, at most max_gap (%s)%s"):format(
+      table.concat(kinds, " and "), gap, doubts and "; after a leap, for one more reading" or "")
+end
+
 --- Another max_gap would move the window's watermark past open windows, or back to closed ones.
 --- And with fill, rows come at another moment.
 function M.KIND.describe(node, plan)
    local described = windows.describe(node.inner, plan)
-   if node.input.holds then
+   local holds = node.input.holds
+   if holds then
       described.settings.more_detail = (" (max_gap %s%s)"):format(
-         units.format_duration(node.input.holds), node.is_filled and ", fill" or "")
+         holds > 0 and units.format_duration(holds) or "forever", node.is_filled and ", fill" or "")
+      described.settings.rows_wait = holds > 0 and reason_to_wait(node.input, plan) or nil
    end
    return described
 end
@@ -135,7 +161,8 @@ function M.KIND.lineage(t, node, row)
       end
       parts[#parts + 1] = { name = series.name, kind = kind, fn = series.fn }
       parts[#parts + 1] = { name = known_of(series), kind = "time of " .. kind, fn = series.fn }
-      t:rule("max_gap", series.gap_ms)
+      t:rule("max_gap", series.gap_ms > 0 and series.gap_ms or "forever")
+      t:rule("forget_after", series.forget_after)
    end
    return windows.lineage(t, setmetatable({ parts = parts }, { __index = node }), row)
 end

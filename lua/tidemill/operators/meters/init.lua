@@ -56,6 +56,25 @@ return {
          of = "readings whose default `max_gap` delays rows by more than a window",
          v1 = "it warns.", v2 = "it is refused.", write = "Set `max_gap`.",
       },
+      counter_gaps = {
+         of = "`increase` or `rate` without `forget_after`",
+         v1 = "the increase during a gap longer than `max_gap` is lost.",
+         v2 = "the increase during a long gap goes to the window of the later reading.",
+         write = "To leave it out, set `forget_after` to the value of `max_gap`.",
+      },
+      held_states = {
+         of = "`time_in` without `max_gap`",
+         v1 = 'the default is `"1h"`.',
+         v2 = "a state holds until the next reading, and its windows do not wait for that.",
+         write = 'To keep the old results and the open windows, write `max_gap = "1h"`.',
+      },
+      skipped_states = {
+         of = "`time_in` with a function",
+         v1 = "each record is a reading, and `nil` is false.",
+         v2 = "a record is skipped if it lacks the function's fields, or the function returns "
+            .. "`nil`.",
+         write = "To count such records as false, compute a field in `map_values`.",
+      },
    },
    stages = { readings = "readings" },
    derived = { "readings" },
@@ -69,20 +88,33 @@ return {
          page = PAGE .. "#gaps",
          options = {
             max_gap = {
-               type = "duration", min = 1, otherwise = '`"1h"`',
-               help = "If two readings are further apart than this, the time between them is left "
-                  .. "out of the results. A window waits at most this long for a key's next "
-                  .. "reading.",
+               type = "duration", min = 1, forever = true,
+               otherwise = '`"1h"`; for `time_in`, `"forever"`',
+               help = "A window waits at most this long for a key's next reading. Readings that "
+                  .. 'are further apart have a gap between them. With `"forever"`, a state or a '
+                  .. "step holds until the next reading, and no window waits.",
                fixed = "The longest `max_gap` of a window cannot change while it has state, except "
                   .. "with `--rebuild`.",
+            },
+            forget_after = {
+               type = "duration", min = 1, otherwise = '`"400d"`, with a warning',
+               help = "Forgets a counter, or a reading that holds, if the key has no reading for "
+                  .. "longer than this. A reading holds for at most 100,000 windows.",
             },
          },
       },
       counter = {
          summary = "Describes a counter.", page = PAGE .. "#counters", groups = { "readings" },
          options = {
+            resets = {
+               type = "choice", default = "immediate", "confirmed", "immediate",
+               v2 = { default = "confirmed", keep = "immediate" },
+               help = 'With `"confirmed"`, the next reading decides whether a decrease is a reset '
+                  .. 'or a glitch. With `"immediate"`, every decrease is a reset, as in '
+                  .. "Prometheus.",
+            },
             rolls_over_at = {
-               type = "integer", min = 2, otherwise = "every decrease is a reset",
+               type = "integer", min = 2, otherwise = "it never rolls over",
                help = "The value at which the counter wraps around to 0: `2 ^ 32`, or `100000` for "
                   .. "five digits. A decrease of more than half this value counts as a roll-over.",
             },

@@ -1,7 +1,7 @@
 --- The stage that makes pieces of each key's readings (engine/operators/meters/readings.c). Only
 --- the window of window.lua reads it. Its node has:
 ---
----     series   the window's aggregates of readings: each a tidemill.Meter with `id` and `gap_ms`
+---     series   the window's aggregates of readings: each a tidemill.Series
 ---     others   the window's other aggregates; if there are any, records are passed on
 ---     reader   the window's node
 ---     piece    {what, amount, known}: a piece. The loop gives this table in place of a record
@@ -11,9 +11,11 @@ local conditions = require "tidemill.api.conditions"
 local groups = require "tidemill.api.stages.groups"
 local panes = require "tidemill.api.stages.panes"
 local results = require "tidemill.api.results"
+local series_rules = require "tidemill.operators.meters.series"
+local states = require "tidemill.operators.meters.states"
+local step_names = require "tidemill.api.step_names"
 local summary = require "tidemill.api.stages.summary"
 local together = require "tidemill.operators.meters.together"
-local units = require "tidemill.api.units"
 local unseen_fields = require "tidemill.api.unseen_fields"
 local values = require "tidemill.values.values"
 
@@ -68,6 +70,7 @@ local CONDITION = [[
    X = X and not rawequal(X, null) and 1 or 0 n = n + 2]]
 local FIELD_CONDITION = 'if X == nil or X == "" then X, lacks = nil, true else ' .. CONDITION
    .. " end"
+local SKIPPING_CONDITION = "if X == nil then lacks = true else " .. CONDITION .. " end"
 
 --- All functions run first, so a record for which one fails is in no series.
 local PUT = [[
@@ -116,7 +119,9 @@ end
 ---@param series table
 ---@return string code that makes a reading of X, or nil
 local function check_code(series)
-   if series.reads == "condition" then return series.field and FIELD_CONDITION or CONDITION end
+   if series.reads == "condition" then
+      return series.field and FIELD_CONDITION or series.skips and SKIPPING_CONDITION or CONDITION
+   end
    return (series.field and "if X == nil then lacks = true end " or "") .. NUMBER
 end
 
@@ -137,12 +142,28 @@ local function read_code(node, series, i)
       .. check_code(series):gsub("%f[%w]%u+%f[%W]", names)
 end
 
+---@param node table
+---@param series tidemill.Series
+---@param linker table
+---@param stage integer
+---@return function|false that returns a record's reading
+local function reader_of(node, series, linker, stage)
+   if not series.fn then return false end
+   if series.reads ~= "condition" or series.field then return series.fn end
+   local label = ("%s at %s"):format(step_names.of(node), node.line)
+   if not series.skips then return states.taking_all(series.fn, label) end
+   return states.skipping(series.fn, label, linker.host, function()
+      return linker:table(stage).pointer.needed_ms > 0
+   end)
+end
+
 --- Make the function that gives a record's readings to the stage. It returns whether the record
 --- lacks a field that an aggregate names.
-local function make_put(linker, node)
+local function make_put(linker, node, stage)
    local read, functions, ids = {}, {}, {}
    for i, series in ipairs(node.series) do
-      read[i], functions[i], ids[i] = read_code(node, series, i), series.fn or false, series.id
+      read[i], ids[i] = read_code(node, series, i), series.id
+      functions[i] = reader_of(node, series, linker, stage)
    end
    for _, other in ipairs(node.others) do
       if other.field then
@@ -169,15 +190,28 @@ function M.gather(w, node, stage)
          unseen_fields.write(w, node, part.fn, w.value, "part" .. i, "so its aggregate gets none")
       end
    end
+   local function make(linker) return make_put(linker, node, stage) end
    w:add("if %s(%s, %s, %s, %s) then cnt[%d].lacking = cnt[%d].lacking + 1 end",
-      w:made("readings" .. node.id, node, make_put, "put"), w.key, w.value, w.time, w.origin,
+      w:made("readings" .. node.id, node, make, "put"), w.key, w.value, w.time, w.origin,
       node.id, node.id)
 end
 
-local ON_GAP = "has had no reading for longer than max_gap (%s), so %s leaves out the time until "
-   .. "its next one; if such pauses are usual, raise max_gap. `tidemill stats` counts the gaps"
-local ON_RESET = "has a counter that fell, so %s assumes that it was reset to 0%s. `tidemill "
-   .. "stats` counts the resets"
+function M.judges_time() return true end
+
+---@param settings table
+---@param series tidemill.Series
+---@param i integer
+local function describe_series(settings, series, i)
+   for _, name in ipairs { "id", "shape", "gap_ms", "forget_ms", "rolls_over_at" } do
+      settings[name .. i] = series[name]
+   end
+   for name, text in pairs(series_rules.warnings(series)) do settings[name .. i] = text end
+   settings["doubts_leaps" .. i] = series.doubts_leaps and 1 or nil
+   settings.has_held_series = settings.has_held_series or series.gap_ms == 0 or nil
+   -- A key's last reading may be of any age, so a rebuild reads all of the past that is kept.
+   settings.may_begin_late = settings.may_begin_late or series.forget_ms > series.gap_ms
+      or series.doubts_leaps or nil
+end
 
 ---@param node table
 ---@param plan table
@@ -189,18 +223,12 @@ function M.describe(node, plan)
       series = #node.series, memory_ms = node.gap_ms + 1, is_endless = window.is_endless,
       is_eager = window.emit == "update", tells_complete = node.tells_complete,
       passes_records = node.others[1] ~= nil, has_bundles = has_bundles(node),
+      delay_ms = node.holds,
    }
    if node.tells_complete and together.is_needed(node.reader, plan) then
       settings.wait_ms = node.holds
    end
-   for i, series in ipairs(node.series) do
-      for _, name in ipairs { "id", "shape", "gap_ms", "rolls_over_at" } do
-         settings[name .. i] = series[name]
-      end
-      settings["on_gap" .. i] = ON_GAP:format(units.format_duration(series.gap_ms), series.kind)
-      settings["on_reset" .. i] = ON_RESET:format(series.kind,
-         series.rolls_over_at and "" or "; if it rolls over, give rolls_over_at")
-   end
+   for i, series in ipairs(node.series) do describe_series(settings, series, i) end
    return { has_state = true, settings = settings }
 end
 

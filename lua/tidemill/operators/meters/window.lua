@@ -5,18 +5,15 @@ local abi = require "tidemill.abi"
 local aggregates = require "tidemill.operators.meters.aggregates"
 local columns = require "tidemill.operators.meters.columns"
 local options = require "tidemill.api.options"
+local series_of = require("tidemill.operators.meters.series").of
 local shown = require "tidemill.operators.changes.shown"
 local stages = require "tidemill.api.stages"
 local time_order = require "tidemill.operators.state.time_order"
-local units = require "tidemill.api.units"
 local usual = require "tidemill.api.aggregates"
 
 local M = {}
 
-local GAP_DEFAULT, GAP_MAX = 3600 * 1000, units.WINDOW_MAX
-local PANES_MAX = 100000 -- that one interval can cross
 local COLUMNS_MAX = 48 -- LIMIT_AGGREGATES_MAX, without the two that columns.lua adds
-local PANES_OF_UNITS = { day = 23 * 3600 * 1000, week = 6 * 86400000, month = 27 * 86400000 }
 
 M.NAMES, M.is_own = aggregates.NAMES, aggregates.is_meter
 
@@ -46,18 +43,6 @@ local function check_window(kind, window, input)
          .. "updates() before the window, so that each new version is a reading", kind,
          input.changes.from)
    end
-end
-
----@param meter tidemill.Meter
----@param window table
----@return number ms
-local function gap_of(meter, window)
-   local most = math.min(PANES_MAX * (PANES_OF_UNITS[window.unit] or window.pane), GAP_MAX)
-   if (meter.max_gap or 0) > most then
-      options.fail("%s: max_gap must be at most %s with these windows, not %s", meter.kind,
-         units.format_duration(most), units.format_duration(meter.max_gap))
-   end
-   return meter.max_gap or math.min(GAP_DEFAULT, most)
 end
 
 --- A hash that no other text has got.
@@ -98,9 +83,9 @@ local function check_row(name, given, window)
    for _, part in ipairs(node.parts) do
       local meter = given[part.name]
       if aggregates.is_meter(meter) then
-         part.kind, part.fn, part.field = meter.kind, meter.fn, meter.field
-         series[#series + 1] = setmetatable({ name = part.name, gap_ms = gap_of(meter, window) },
-            { __index = meter })
+         local one = series_of(aggregates.called(meter), part.name, window)
+         part.kind, part.fn, part.field = one.kind, one.fn, one.field
+         series[#series + 1] = one
       else
          others[#others + 1] = part
       end
