@@ -11,6 +11,7 @@ local M = {}
 local INPUTS = {
    ads = "data/ads/", alerts = "data/samples/", logins = "data/logins/",
    billing = "data/billing/", energy = "data/energy/", reconcile = "data/reconcile/",
+   oee = "data/oee/",
    devices = "data/devices/", fraud = "data/fraud/", funnel = "data/funnel/", slo = "data/slo/",
    kmeans = "data/points/", logistic_regression = "data/examples/", machines = "data/machines/",
    patients = "data/vitals/", recommend = "data/views/", trades = "data/trades/",
