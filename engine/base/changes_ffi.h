@@ -12,7 +12,10 @@ enum mill_row_flag {
     MILL_ROW_AGAIN = 1,  /* it has not changed, and is given only for a refresh */
     MILL_ROW_GONE = 2,   /* it is withdrawn */
     MILL_ROW_HAS_ID = 4, /* `after` has the part of its id that follows the key and the window */
-    MILL_ROW_FIRST = 8   /* its id had no row before this epoch */
+    MILL_ROW_FIRST = 8,  /* its id had no row before this epoch */
+    /* With MILL_ROW_AGAIN: it is given for the ledgers that follow the clock or a side table. Loops
+     * rely on this being the highest flag. */
+    MILL_ROW_RERUN = 2048
 };
 
 /* What follows the suffix of an item: the id of its row, in one of three orders. */
@@ -44,6 +47,10 @@ void mill_change_version(struct buffer *value, double time_ms, double start_ms, 
  * @param origin  the index of the chunk's record from which it came
  * @return false: it is too large */
 bool mill_change_give(const struct mill_control *c, uint32_t origin, const struct buffer *row);
+
+/* A function has compared a time with the clock. If it runs for a producer's row, and the time has
+ * not come yet, the row runs again then (pipeline/stage/changes/reruns.h). */
+void mill_change_await(const struct mill_control *c, double time_ms);
 
 /* How far the records of a table say that its first snapshot has come: job/epoch/table_marks.h.
  * Stored. */

@@ -57,6 +57,7 @@
 #define LIMIT_LINE_COUNT_BYTES    (64 * MIB)  /* read of a file to tell the line of an offset */
 #define LIMIT_UNPUBLISHED_EPOCHS  16          /* of an output without a backlog; then no input */
 #define LIMIT_BACKLOG_BYTES       (1 * GIB)   /* of an output; then no input; option backlog */
+#define LIMIT_CORRECTED_ROWS      8192 /* of a shard in a batch, for an edited table: reruns.h */
 #define LIMIT_MIGRATION_PER_MS    4    /* states of a worker that get a new form: migration.h */
 #define LIMIT_EPOCHS_KEPT         1000 /* records of past epochs in the store */
 #define LIMIT_LOAD_MS             5000 /* a script, in each Lua state; then an error */

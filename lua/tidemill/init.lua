@@ -2,6 +2,7 @@
 local abi = require "tidemill.abi"
 local aggregates = require "tidemill.api.aggregates"
 local beside = require "tidemill.api.beside"
+local clock = require "tidemill.api.clock"
 local job = require "tidemill.api.job"
 local messages = require "tidemill.values.messages"
 local options = require "tidemill.api.options"
@@ -55,6 +56,7 @@ function M.make(spec)
 
    for name, f in pairs(strings) do mill[name] = f end
    text.add(mill, spec)
+   clock.add(mill, spec)
    for _, room in ipairs(EXTENSIONS) do room.add(mill, spec) end
 
    function mill.job(name, given)

@@ -113,8 +113,7 @@ int driver_needs_empty_epoch(const struct driver *d, struct error *e)
     /* The clock of --once stands still, so state expires in the first epoch, or after the input
      * that was waiting. A virtual clock moves only with batches. */
     bool may_expire = d->epochs_run == 0 || lags_have_put_off(&d->commit.times.lags);
-    if (may_expire && !job_has_own_time(d->job) &&
-        stages_have_expired(&d->stages, d->epoch.clock_ms)) {
+    if (may_expire && !job_has_own_time(d->job) && stages_have_expired(&d->stages, &d->epoch)) {
         return 1;
     }
     return d->job->options.keep_open ? 0 : stages_have_windows(&d->stages, e);

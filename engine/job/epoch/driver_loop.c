@@ -137,7 +137,7 @@ static bool end_input(struct driver *d)
         return false;
     }
     d->callbacks.save_input(d->callbacks.context);
-    if (!commit_is_needless(c, &d->epoch) || !stages_rest(&d->stages, d->epoch.clock_ms)) {
+    if (!commit_is_needless(c, &d->epoch) || !stages_rest(&d->stages, &d->epoch)) {
         return false;
     }
     commit_skip(c);

@@ -6,6 +6,7 @@
 #include "pipeline/script/side_tables.h"
 #include "pipeline/script/source_text.h"
 #include "pipeline/stage/changes/ledger_note.h"
+#include "pipeline/stage/changes/reruns.h"
 #include "pipeline/stage/held.h"
 #include "pipeline/stage/migration.h"
 #include "pipeline/stage/stage.h"
@@ -42,6 +43,22 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
         t.tables_hash = side_tables_hash(job->sides);
     }
     return t;
+}
+
+/* With `once`, an edited table corrects all rows in one epoch, which may be the last. */
+static struct rerun_moment moment_of(const struct stages *s, uint32_t stage,
+                                     const struct epoch *epoch)
+{
+    const struct job *job = s->job;
+    struct graph_following follows = graph_following_of(job->graph, stage);
+    struct rerun_moment moment = {.time_ms = epoch->time_ms};
+    if (follows.tables != 0) {
+        bool is_once = job_is_bounded(job) && !job_reads_recorded(job);
+        moment.tables = side_tables_settled_hash(job->sides, follows.tables);
+        moment.sweep_max =
+            failpoint_limit("TIDEMILL_TEST_CORRECTED", is_once ? UINT64_MAX : LIMIT_CORRECTED_ROWS);
+    }
+    return moment;
 }
 
 /* --- servers --- */
@@ -196,7 +213,6 @@ static void add_initial(const struct stages *s, struct stage_task *t)
     if (is_new && job->options.initials != NULL) {
         t->initial = job->options.initials[t->stage].items;
         t->initial_count = job->options.initials[t->stage].count;
-        t->initial_version = t->version_before;
     }
     if (t->initial_count > 0) { /* they are not stored yet, so a scan would miss them */
         t->migration = (struct stage_migration){0};
@@ -258,6 +274,7 @@ static uint32_t run(struct stages *s, uint32_t stage, const struct epoch *epoch)
     common.delta = s->delta;
     common.elapsed_ms = epoch->elapsed_ms;
     common.migration = migration_of(s, &common);
+    common.moment = moment_of(s, stage, epoch);
     if (stage_ops_of(g)->follows_owner) {
         uint32_t owner = stage_state_owner(s->job->graph, stage);
         common.owner_end_ms = times_believed_end(s->times, s->pool, owner);
@@ -373,15 +390,22 @@ static bool shards_rest(const struct stages *s, const struct stage_task *common)
     return true;
 }
 
-bool stages_rest(struct stages *s, int64_t clock_ms)
+/* Whether a producer must give rows again, although they have not changed. */
+static bool has_rows_to_give(const struct stages *s, struct stage_task t, const struct epoch *epoch)
+{
+    t.moment = moment_of(s, t.stage, epoch);
+    return ledgers_want_refresh(s->job->graph, &t) || reruns_are_due(s->job->graph, &t);
+}
+
+bool stages_rest(struct stages *s, const struct epoch *epoch)
 {
     bool all_rest = true;
     for (uint32_t i = 0; i < s->job->graph->stage_count && all_rest; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
-        struct stage_task t = task_of(s, i, clock_ms);
+        struct stage_task t = task_of(s, i, epoch->clock_ms);
         all_rest = g->is_left_out || (stage_ops_of(g)->is_idle != NULL && shards_rest(s, &t) &&
                                       (stage_migrates_lazily(g) || !has_old_states(s, &t)) &&
-                                      !ledgers_want_refresh(s->job->graph, &t));
+                                      !has_rows_to_give(s, t, epoch));
     }
     return all_rest;
 }
@@ -399,15 +423,15 @@ static int has_entries(const struct stages *s, uint32_t stage, struct error *e)
                          (struct slice){to, sizeof to}, e);
 }
 
-bool stages_have_expired(const struct stages *s, int64_t clock_ms)
+bool stages_have_expired(const struct stages *s, const struct epoch *epoch)
 {
     bool has_expired = false;
     for (uint32_t i = 0; i < s->job->graph->stage_count && !has_expired; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
-        struct stage_task t = task_of(s, i, clock_ms);
+        struct stage_task t = task_of(s, i, epoch->clock_ms);
         t.lag = (struct lag){0}; /* no input is left */
         has_expired = stage_ops_of(g)->has_expired != NULL && stage_ops_of(g)->has_expired(g, &t);
-        has_expired = has_expired || ledgers_want_refresh(s->job->graph, &t);
+        has_expired = has_expired || has_rows_to_give(s, t, epoch);
     }
     return has_expired;
 }

@@ -55,9 +55,9 @@ bool stages_wait_for_server(const struct stages *s);
 void stages_post(struct stages *s, struct epoch *epoch);
 
 /** Whether an epoch without records gives no stage anything to do. */
-bool stages_rest(struct stages *s, int64_t clock_ms);
-/** Whether timeouts or timers are due by the clock, or a refresh of changing rows is. */
-bool stages_have_expired(const struct stages *s, int64_t clock_ms);
+bool stages_rest(struct stages *s, const struct epoch *epoch);
+/** Whether timeouts or timers are due by the clock, or changing rows must be given again. */
+bool stages_have_expired(const struct stages *s, const struct epoch *epoch);
 /** How many records wait for a watermark, of all stages. For messages. */
 uint64_t stages_count_held(const struct stages *s);
 /** Whether windows, joins, held records or timers wait in the store for the end of the input.

@@ -219,9 +219,9 @@ const struct state_form *changes_form_of_latest(const char *kind)
                                            .detach = detach_latest,
                                            .set = set_latest,
                                            .follow = follow_latest};
-    return is(kind, "latest") || is(kind, "debezium") ? &form
-           : is(kind, HIDDEN_KIND)                    ? &hidden
-                                                      : NULL;
+    return is(kind, "latest") || is(kind, "debezium")   ? &form
+           : is(kind, HIDDEN_KIND) || is(kind, "stamp") ? &hidden
+                                                        : NULL;
 }
 
 const struct state_form *changes_form_of_shown(const char *kind)

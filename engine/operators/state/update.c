@@ -29,7 +29,7 @@ static void write_state(struct stage_chunk *c)
         buffer_clear(value);
         /* An initial state that could not be converted. */
         bool is_old = (g->changed & GROUP_OLD) != 0;
-        stage_chunk_add_version(c, value, is_old ? c->task->initial_version : 0);
+        stage_chunk_add_version(c, value, is_old ? c->task->version_before : 0);
         bool is_changed = (g->changed & GROUP_CHANGED) != 0;
         if (cell_add_msgpack(is_changed ? &g->after : &g->state, value)) {
             state_put(STATE_OF(c->task), item, buffer_slice(value));
@@ -58,7 +58,7 @@ static int set_state(struct stage_chunk *c, struct mill_group *g, const struct s
                      struct error *e)
 {
     struct slice value = scan->value;
-    uint16_t old = c->task->initial_version;
+    uint16_t old = c->task->version_before;
     int rc = scan->is_initial ? 0 : stage_chunk_take_version(c, &value, &old, e);
     g->state = cell_of_msgpack(arena_slice(&c->h->arena, value));
     g->changed = (scan->is_initial ? GROUP_INITIAL : 0) | (old > 0 ? GROUP_OLD : 0);
@@ -95,7 +95,7 @@ static int keep_initials(struct stage_chunk *c, struct error *e)
     for (; rc == 1; rc = state_scan_next(&scan, e)) {
         struct buffer *value = &c->h->value;
         buffer_clear(value);
-        stage_chunk_add_version(c, value, c->task->initial_version);
+        stage_chunk_add_version(c, value, c->task->version_before);
         rc = buffer_append(value, scan.value.data, scan.value.size);
         check(rc == 0);
         state_put(STATE_OF(c->task), key_item_at(AREA_VALUE, 0, scan.key), buffer_slice(value));

@@ -174,7 +174,7 @@ static void read_initial(struct with_state *w, uint32_t i)
     const struct stage_initial *initial = state_initial_find(t, w->keys[i].key);
     if (initial != NULL) {
         w->keys[i].state = cell_of_msgpack((struct slice){initial->value, initial->value_size});
-        w->keys[i].old_version = t->initial_version;
+        w->keys[i].old_version = t->version_before;
         w->stored[i].is_changed = true;
         w->initial_seen[initial - t->initial] = true;
     }
@@ -505,7 +505,7 @@ static int keep_initials(struct with_state *w, struct error *e)
         struct call_key k = {
             .key = {i->key, i->key_size},
             .state = cell_of_msgpack((struct slice){i->value, i->value_size}),
-            .old_version = t->initial_version,
+            .old_version = t->version_before,
             .times.deadline_ms = deadline_ms,
             .times.kind = DEADLINE_OF_TIMEOUT,
             .earliest_ms = deadline_ms,

@@ -149,6 +149,8 @@ struct graph_side {
     const char *encoding;           /**< of a text that is not UTF-8; or NULL */
     struct graph_source format;     /**< only the fields that say how bytes are decoded are set */
     struct settings settings;       /**< of a query; empty for a file */
+    bool is_followed;               /**< by a ledger, so an edit corrects changing rows */
+    bool may_be_empty;              /**< ...even if it leaves no row */
 };
 
 /**
@@ -257,7 +259,16 @@ struct graph_ledger {
     struct slice need; /**< what the reader keeps of a value (data/narrow.h); empty: all */
     uint64_t fields;   /**< a hash of the need; 0 if it is empty */
     uint64_t makers;   /**< a hash of the steps that make the values, without filters and keys */
+
+    /* What the functions on the way read beside the row: stage/changes/reruns.h. */
+    bool follows_clock;
+    uint64_t follows_tables; /**< a bit for each side table whose edits correct the rows */
 };
+
+static inline bool graph_ledger_follows(const struct graph_ledger *l)
+{
+    return l->follows_clock || l->follows_tables != 0;
+}
 
 #define GRAPH_NO_LEDGER UINT32_MAX
 
@@ -368,6 +379,27 @@ static inline bool graph_ledger_is_of(const struct graph *g, uint32_t ledger, ui
     const struct graph_ledger *l = &g->ledgers[ledger];
     return l->producer == stage && g->stages[l->reader].reads_changes &&
            !g->stages[l->reader].is_left_out;
+}
+
+/** What any ledger of a producer follows. */
+struct graph_following {
+    bool any;
+    bool clock;
+    uint64_t tables;
+    bool has_windows; /**< as in each of its ledgers */
+};
+
+static inline struct graph_following graph_following_of(const struct graph *g, uint32_t producer)
+{
+    struct graph_following all = {0};
+    for (uint32_t i = 0; i < g->ledger_count; i++) {
+        const struct graph_ledger *l = &g->ledgers[i];
+        if (graph_ledger_follows(l) && graph_ledger_is_of(g, i, producer)) {
+            all = (struct graph_following){true, all.clock || l->follows_clock,
+                                           all.tables | l->follows_tables, l->has_windows};
+        }
+    }
+    return all;
 }
 
 /* The position of a stage's shard in the order of all records: after the blocks of the sources. */

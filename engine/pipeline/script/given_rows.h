@@ -31,6 +31,10 @@ struct given_rows {
     uint32_t event_number;  /**< how many events before it had the same three */
     uint64_t asked_epoch;   /**< 1 + the epoch for which narrowed_pairs_may_fail has its answer */
     bool pairs_may_fail;
+
+    /* Of mill_change_await. */
+    uint64_t *due_ms;   /**< by group: the earliest time to come, or 0. NULL: nobody follows it */
+    uint64_t passed_ms; /**< the latest time that has come */
 };
 
 void given_rows_deinit(struct given_rows *g);

@@ -1,8 +1,13 @@
 #include "pipeline/script/giving.h"
 
-#include "base/check.h"
-#include "pipeline/flow/change.h"
+#include <math.h>
 
+#include "base/check.h"
+#include "base/min_max.h"
+#include "pipeline/flow/change.h"
+#include "pipeline/script/record_location.h"
+
+#define NEVER_MS       0x1p53
 #define ID_EXTRA_BYTES 64 /* of an id, beside the key and what its producer adds */
 
 static void add_row(struct host *h, const struct graph_segment *s, uint32_t origin,
@@ -76,4 +81,20 @@ bool mill_change_give(const struct mill_control *c, uint32_t origin, const struc
         add_row(h, s, origin, buffer_slice(row));
     }
     return true;
+}
+
+void mill_change_await(const struct mill_control *c, double time_ms)
+{
+    struct host *h = c->host;
+    if (h->given.due_ms == NULL || !(time_ms > 0 && time_ms < NEVER_MS)) {
+        return;
+    }
+    uint64_t at_ms = (uint64_t)ceil(time_ms);
+    if (time_ms <= c->time_ms) {
+        h->given.passed_ms = max_u64(h->given.passed_ms, at_ms);
+        return;
+    }
+    uint32_t group = record_location_root(h, h->position.segment);
+    uint64_t *due_ms = &h->given.due_ms[group];
+    *due_ms = *due_ms == 0 ? at_ms : min_u64(*due_ms, at_ms);
 }

@@ -309,6 +309,8 @@ static void read_side(lua_State *L, struct arena *arena, void *element)
     s->shape = read_shape(L, arena);
     s->settings = plan_read_settings(L, arena);
     s->format.target = get_text(L, "beside", arena); /* its name, if it is beside the script */
+    s->is_followed = values_flag(L, -1, "is_followed");
+    s->may_be_empty = values_flag(L, -1, "may_be_empty");
     read_format(L, arena, &s->format);
 }
 
@@ -322,7 +324,7 @@ static uint32_t *read_indexes(lua_State *L, const char *field, struct arena *are
     return numbers;
 }
 
-static uint64_t read_source_set(lua_State *L, const char *field, struct arena *arena)
+static uint64_t read_index_set(lua_State *L, const char *field, struct arena *arena)
 {
     uint32_t count = 0;
     const uint32_t *indexes = read_indexes(L, field, arena, &count);
@@ -349,7 +351,7 @@ static void read_source(lua_State *L, struct arena *arena, void *element)
     s->records_max = (uint64_t)get_number(L, "records_max");
     s->is_table = values_flag(L, -1, "is_table");
     s->needs_rows = values_flag(L, -1, "needs_rows");
-    s->awaits = read_source_set(L, "awaits", arena);
+    s->awaits = read_index_set(L, "awaits", arena);
     s->settings = plan_read_settings(L, arena);
     read_format(L, arena, s);
 }
@@ -383,8 +385,8 @@ static void read_window(lua_State *L, struct arena *arena, struct graph_stage *s
     }
     lua_pop(L, 1);
     s->events = read_indexes(L, "events", arena, &s->event_count);
-    s->sources = read_source_set(L, "sources", arena);
-    s->awaited = read_source_set(L, "awaited", arena);
+    s->sources = read_index_set(L, "sources", arena);
+    s->awaited = read_index_set(L, "awaited", arena);
     s->goes_by_clock = values_flag(L, -1, "goes_by_clock");
     s->behind_ms = (int64_t)get_number(L, "behind");
     s->correct_ms = (int64_t)get_number(L, "correct_for");
@@ -473,6 +475,8 @@ static void read_ledger(lua_State *L, struct arena *arena, void *element)
     l->wants_settled = values_flag(L, -1, "wants_settled");
     l->keeps_forgotten = values_flag(L, -1, "keeps_forgotten");
     l->keeps_failed = values_flag(L, -1, "keeps_failed");
+    l->follows_clock = values_flag(L, -1, "follows_clock");
+    l->follows_tables = read_index_set(L, "follows_tables", arena);
 }
 
 static void read_segment(lua_State *L, struct arena *arena, void *element)

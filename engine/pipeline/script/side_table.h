@@ -35,6 +35,10 @@ struct side_table {
     bool was_warned;          /* that the file is missing */
     struct outage missing;
     struct outage wrong; /* the known file cannot be used */
+    /* Of a table that is followed. While one of these lasts, it corrects no rows. */
+    struct outage unfinished; /* its file is being written */
+    struct outage empty;
+    bool is_partial;     /* the newest rows were read meanwhile */
     uint64_t misencoded; /* lines of the newest rows in a wrong encoding */
     uint64_t version;    /* hash of the newest rows' text */
     struct buffer text;  /* that text, while has_text */

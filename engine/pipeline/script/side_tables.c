@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/buffer.h"
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/lock.h"
 #include "base/log.h"
@@ -15,6 +16,8 @@
 #include "pipeline/script/side_query.h"
 #include "pipeline/script/side_table.h"
 #include "pipeline/source/files/whole_file.h"
+
+#define SHRUNK_WAIT_MS 10000
 
 /* --- versions --- */
 
@@ -87,12 +90,51 @@ int side_table_build(struct side_table *table, const struct buffer *text, struct
     return rc == 0 ? 0 : error_prefix(e, "%s: ", g->path);
 }
 
-/* No lookup will find anything in an empty table: maybe an export failed. */
-static void warn_if_empty(const struct side_table *table)
+static bool lacks_rows(const struct side_table *table)
 {
-    if (mill_side_count(table->newest->rows) == 0) {
-        log_warn("%s: %s has no rows", table->graph->label, table->graph->path);
+    return mill_side_count(table->newest->rows) == 0 && !table->graph->may_be_empty;
+}
+
+#define NO_CORRECTIONS "%s has no rows, and corrects none without may_be_empty = true"
+
+/* No lookup will find anything in an empty table: maybe an export failed. */
+static void warn_if_empty(struct side_table *table)
+{
+    const struct graph_side *g = table->graph;
+    if (!lacks_rows(table)) {
+        outage_end(&table->empty);
+    } else if (g->is_followed) {
+        log_warn("%s: " NO_CORRECTIONS, g->label, g->path);
+        outage_note(&table->empty, NO_CORRECTIONS, g->path);
+    } else {
+        log_warn("%s: %s has no rows", g->label, g->path);
     }
+}
+
+/* Where the writers are not known, a file that has shrunk must first stand still for a while. */
+static bool is_unfinished(const struct side_table *table, const struct listed_file *now)
+{
+    enum file_writers writers = whole_file_find_writers(table->path);
+    if (writers != FILE_WRITERS_UNKNOWN) {
+        return writers == FILE_HAS_WRITER;
+    }
+    int64_t age_ms = clock_now_ms(&clock_machine) - now->mtime_ns / 1000000;
+    return now->size < table->known.size && age_ms >= 0 && age_ms < SHRUNK_WAIT_MS;
+}
+
+/* @return whether a table that is followed must wait for the rest of its file */
+static bool awaits_writer(struct side_table *table, const struct listed_file *now)
+{
+    if (!table->graph->is_followed || !is_unfinished(table, now)) {
+        outage_end(&table->unfinished);
+        return false;
+    }
+    if (!outage_is_possible(&table->unfinished)) {
+        log_warn("%s: %s is still being written, and corrects no rows until it is complete",
+                 table->graph->label, table->graph->path);
+    }
+    outage_note(&table->unfinished, "%s is still being written", table->graph->path);
+    return true;
 }
 
 static int read_table(struct side_tables *t, struct side_table *table, struct error *e)
@@ -127,7 +169,9 @@ static void take_result(struct side_tables *t, struct side_table *table, struct 
 int side_table_open(struct side_tables *t, struct side_table *table, struct error *e)
 {
     if (table->graph->settings.count == 0) {
-        return read_table(t, table, e);
+        int rc = read_table(t, table, e);
+        table->is_partial = rc == 0 && awaits_writer(table, &table->known);
+        return rc;
     }
     struct side_result first;
     int rc = side_query_open(&table->query, table->graph, &first, e);
@@ -227,15 +271,35 @@ static uint64_t hash_rows(const struct mill_side *side)
     return hash;
 }
 
+static uint64_t hash_of_newest(struct side_table *table)
+{
+    struct side_version *v = table->newest;
+    v->hash = v->hash == 0 ? hash_rows(v->rows) : v->hash;
+    return v->hash;
+}
+
 uint64_t side_tables_hash(struct side_tables *t)
 {
     uint64_t sum = 0;
     for (uint32_t i = 0; t != NULL && i < t->count; i++) {
-        struct side_version *v = t->list[i].newest;
-        v->hash = v->hash == 0 ? hash_rows(v->rows) : v->hash;
-        sum = sum * 31 + v->hash;
+        sum = sum * 31 + hash_of_newest(&t->list[i]);
     }
     return sum;
+}
+
+uint64_t side_tables_settled_hash(struct side_tables *t, uint64_t tables)
+{
+    uint64_t sum = 0;
+    for (uint32_t i = 0; i < t->count; i++) {
+        if ((tables >> i & 1) == 0) {
+            continue;
+        }
+        if (t->list[i].is_partial || lacks_rows(&t->list[i])) {
+            return 0;
+        }
+        sum = sum * 31 + hash_of_newest(&t->list[i]);
+    }
+    return sum | 1;
 }
 
 uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index)
@@ -254,9 +318,9 @@ bool side_tables_find_outage(const struct side_tables *t, uint32_t index, struct
         return false;
     }
     const struct side_table *table = &t->list[index];
-    return table->query != NULL
-               ? side_query_find_outage(table->query, found)
-               : outage_read(&table->missing, found) || outage_read(&table->wrong, found);
+    return (table->query != NULL && side_query_find_outage(table->query, found)) ||
+           outage_read(&table->missing, found) || outage_read(&table->unfinished, found) ||
+           outage_read(&table->wrong, found) || outage_read(&table->empty, found);
 }
 
 /* --- polling --- */
@@ -302,7 +366,8 @@ static void poll_table(struct side_tables *t, struct side_table *table)
     bool is_known = whole_file_is_same(&now, &table->known);
     bool stood_still = whole_file_is_same(&now, &table->seen);
     table->seen = now;
-    if (is_known || !stood_still) {
+    bool is_awaited = outage_is_possible(&table->unfinished);
+    if ((is_known && !is_awaited) || !stood_still || awaits_writer(table, &now)) {
         return;
     }
     if (read_table(t, table, &e) != 0) {
@@ -311,6 +376,7 @@ static void poll_table(struct side_tables *t, struct side_table *table)
         outage_note(&table->wrong, "%s", e.message);
         return;
     }
+    table->is_partial = false;
     outage_end(&table->wrong);
     log_info("%s: read %s again: %u keys", table->graph->label, table->graph->path,
              mill_side_count(table->newest->rows));

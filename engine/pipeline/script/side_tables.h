@@ -5,6 +5,7 @@
  * file that was replaced, and did not change from one poll to the next, is read again. Readers keep
  * the rows that they have until they refresh: a worker when it begins an epoch, the publishing
  * thread before a call. If a file is missing or wrong, there is a warning, and its rows stay.
+ * A table that changing rows follow is not read while its file is still being written.
  * The rows of a query (side_query.h) change at the same moments.
  *
  * A file beside the script is read in the script's release (release/release.h). If the file is gone
@@ -51,6 +52,10 @@ bool side_tables_are_refreshing(const struct side_tables *t, int64_t since_us);
  *  @param t  may be NULL  @thread coordinator */
 uint64_t side_tables_hash(struct side_tables *t);
 
+/** The same of some tables, whose edits correct changing rows. @param tables  a bit for each
+ *  @return 0: one of them is empty, or was read while it was being written  @thread coordinator */
+uint64_t side_tables_settled_hash(struct side_tables *t, uint64_t tables);
+
 /** How many lines of a table's file, as it was last read, are in a wrong encoding.
  *  @param t  may be NULL  @thread coordinator */
 uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index);
@@ -59,7 +64,8 @@ uint64_t side_tables_misencoded(const struct side_tables *t, uint32_t index);
  *  @param t  may be NULL  @thread coordinator */
 uint64_t side_tables_left_out(const struct side_tables *t, uint32_t index);
 
-/** Whether a table keeps old rows because its file or query fails; see outage_read.
+/** Whether a table keeps old rows because its file or query fails, or corrects none; see
+ * outage_read.
  *  @param t  may be NULL  @thread coordinator */
 bool side_tables_find_outage(const struct side_tables *t, uint32_t index, struct outage *found);
 

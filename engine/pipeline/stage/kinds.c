@@ -36,6 +36,12 @@ bool stage_migrates_lazily(const struct graph_stage *stage)
     return ops->migrates_lazily != NULL && ops->migrates_lazily(stage);
 }
 
+bool stage_can_give_all(const struct graph_stage *stage)
+{
+    const struct stage_ops *ops = stage_ops_of(stage);
+    return ops->can_give_all != NULL && ops->can_give_all(stage);
+}
+
 bool stage_is_always_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     (void)stage;

@@ -53,6 +53,14 @@ struct stage_memory {
     void *notes;      /**< for the stage's warnings: one block of memory_alloc, or NULL */
 };
 
+/** What decides which rows of a producer run again in an epoch: changes/reruns.h. */
+struct rerun_moment {
+    int64_t time_ms; /**< the clock as scripts see it */
+    /** side_tables_settled_hash of the tables that its ledgers follow; 0 if they follow none. */
+    uint64_t tables;
+    uint64_t sweep_max; /**< rows of a shard that an edit of these corrects; UINT64_MAX: all */
+};
+
 struct stage_server;
 struct stage_server_options;
 
@@ -84,8 +92,7 @@ struct stage_task {
     struct delta *delta;
     struct stage_memory *memory;         /**< the shard's; or NULL */
     const struct stage_initial *initial; /**< of an operator that is new, by key group and key */
-    uint32_t initial_count;
-    uint16_t initial_version; /**< of their format, if it is not the script's; else 0 */
+    uint32_t initial_count;              /**< their format is version_before, unless that is 0 */
 
     struct lag lag; /**< of its sources behind clock_ms */
 
@@ -113,6 +120,8 @@ struct stage_task {
     /* Of stages that follow changes. */
     uint64_t script_hash; /**< of its text, its arguments, and what its functions have captured */
     uint64_t tables_hash; /**< of the rows of all side tables */
+
+    struct rerun_moment moment; /**< of a producer whose ledgers follow it */
 };
 
 /** Returns the time by which keys expire after the epoch's records: the clock's, as far as the
@@ -239,6 +248,8 @@ const struct stage_ops *stage_ops_of(const struct graph_stage *stage);
 uint32_t stage_state_owner(const struct graph *g, uint32_t stage);
 /** See stage_ops.migrates_lazily. */
 bool stage_migrates_lazily(const struct graph_stage *stage);
+/** See stage_ops.can_give_all. */
+bool stage_can_give_all(const struct graph_stage *stage);
 /** As stage_ops.is_idle, for a stage that does nothing without records. */
 bool stage_is_always_idle(const struct graph_stage *stage, const struct stage_task *t);
 

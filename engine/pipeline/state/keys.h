@@ -18,6 +18,7 @@
  *     shard + 0x7900, or + 0x7c00                         only notes
  *     shard + 0x7a00, slot u8, [a row's id]               a ledger (stage/changes/ledger.h)
  *     shard + 0x7b00                                      a producer (stage/changes/ledger_note.h)
+ *     shard + 0x7b00, kind u8, ...                        its copies (stage/changes/reruns.h)
  *     shard + 0x7d00, [time u64, number u64]              slices (expiring/expiring_format.h)
  *
  * With the number plus 0x8000:
@@ -53,7 +54,7 @@
  * 8   0.5.0. It adds a mark of large sums (data/msgpack.h), and of outputs that keep a history;
  *     blocks of held records that are partly released; values of running() beside their time;
  *     the sessions and joined records of a busy key in many entries; narrowed rows; the file of
- *     fragments; and packed files of the change log */
+ *     fragments; packed files of the change log; and copies of rows that run again */
 #define STORE_FORMAT_VERSION 8
 
 #define STATE_KEY_HEADER_BYTES 4

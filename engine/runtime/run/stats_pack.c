@@ -11,6 +11,7 @@
 #include "pipeline/flow/accounting.h"
 #include "pipeline/flow/operator_ids.h"
 #include "pipeline/source/source_report.h"
+#include "pipeline/stage/changes/reruns.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/stage/state_form.h"
 #include "runtime/run/stats.h"
@@ -115,6 +116,15 @@ static uint64_t count_doubted(const struct driver *d, uint32_t of, enum reason_k
     return count;
 }
 
+static void pack_reruns(struct rerun_figures f, struct buffer *b)
+{
+    pack_name(b, "reruns");
+    pack_map(b, 3);
+    pack_number(b, "rows", (double)f.rows);
+    pack_number(b, "waiting", (double)f.waiting);
+    pack_number(b, "correcting", f.sweeping > 0);
+}
+
 static void pack_operator(struct stats *s, const struct driver *d, const struct accounting *c,
                           uint32_t id, struct buffer *b)
 {
@@ -173,9 +183,12 @@ static void pack_operator(struct stats *s, const struct driver *d, const struct 
     if (lost.unrestored > 0) {
         pack_number(b, "unrestored", (double)lost.unrestored);
     }
+    uint32_t shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
     if (ops != NULL && ops->pack_figures != NULL) {
-        uint32_t shards = job->options.share == NULL ? SHARDS_ALL : job->options.share->shards;
         ops->pack_figures(&at, shards, b);
+    }
+    if (ops != NULL && graph_following_of(g, state->index).any) {
+        pack_reruns(reruns_measure(at.store, at.operator_number, shards), b);
     }
     pack_code(s, id, b);
     if (state != NULL) {

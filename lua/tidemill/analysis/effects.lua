@@ -22,8 +22,10 @@ local M = {}
 ---@field changes table<integer, true> the arguments, from 1, whose tables it may change
 ---@field keeps table<integer, tidemill.Site[]> by argument, where it puts that into a variable
 ---@field changes_tables boolean? it may change a table that it has not made
----@field reads_clock boolean?
----@field reads_side_table boolean?
+---@field reads_clock boolean? without mill.passed or mill.today
+---@field awaits boolean? with one of these
+---@field side_tables table<ffi.cdata*, true> those that it reads
+---@field may_hide_calls boolean? it may call functions that were not looked at
 ---@field sampled table<table, true> the tables of which only some members were looked at
 ---@field prints boolean?
 ---@field is_complete boolean otherwise the code is too large, and the call may do more
@@ -100,26 +102,46 @@ end
 ---@param effects tidemill.CallEffects
 ---@param object tidemill.Object
 local function note_loaded(effects, object)
-   effects.reads_side_table = effects.reads_side_table or object.is_side_table
+   for side_table in pairs(object.side_tables or {}) do effects.side_tables[side_table] = true end
+   effects.may_hide_calls = effects.may_hide_calls or object.is_sample and object.may_be_table
    for _, value in ipairs(object.values) do
       local effect = library.effect_of(value)
-      effects.reads_clock = effects.reads_clock or effect.reads_clock
+      effects.awaits = effects.awaits or effect.awaits
+      effects.may_hide_calls = effects.may_hide_calls or effect.hides
       effects.prints = effects.prints or effect.prints
       effects.may_be_outer = effects.may_be_outer or effect.hides
    end
+end
+
+--- Whether a call reads the clock, since it is given no time, and does not await one.
+---@param site tidemill.Site
+---@return boolean
+function M.reads_clock(site)
+   local ins = site.ins
+   for _, callee in ipairs(ins.op:find("^CALL") and site.operands[1] or {}) do
+      for _, value in ipairs(callee.values) do
+         local effect = library.effect_of(value)
+         if effect.reads_clock and not effect.awaits then
+            return not ins.op:find("^CALLM") and #ins.reads <= (effect.takes_format and 2 or 1)
+         end
+      end
+   end
+   return false
 end
 
 ---@param f function
 ---@return tidemill.CallEffects
 function M.of(f)
    local effects = { outer = {}, doubted = {}, written = {}, changes = {}, keeps = {}, frames = {},
-      sampled = {}, is_complete = true }
+      sampled = {}, side_tables = {}, is_complete = true }
    local seen = {}
    if library.is_of_script(f) then effects.frames, effects.is_complete = frames.of(f) end
    effects.changes_tables, effects.may_be_outer = not effects.is_complete, not effects.is_complete
+   effects.may_hide_calls = not effects.is_complete
    for _, frame in ipairs(effects.frames) do
       for _, site in ipairs(frame.sites) do
          if site.change then note_change(effects, site, seen) end
+         effects.reads_clock = effects.reads_clock or M.reads_clock(site)
          for _, object in ipairs(site.results[1] or {}) do note_loaded(effects, object) end
          for _, part in pairs(site.parts) do
             for _, t in ipairs(part.sampled or {}) do effects.sampled[t] = true end

@@ -38,7 +38,7 @@ M.ANY, M.SCALARS = ANY, SCALARS
 ---@field variable tidemill.Variable? it is the value of this variable, or a part of it
 ---@field may_be_table boolean? with a variable; a coroutine or an array of the FFI counts too
 ---@field may_be_scalar boolean? with a variable
----@field is_side_table boolean?
+---@field side_tables table<ffi.cdata*, true>? those that it may be
 ---@field is_sample boolean? it is a member of a large table, or a part of one; it may be any value
 ---@field sampled tidemill.Set? the large tables that it is a member of
 ---@field parent tidemill.Object? with a variable: the object that it was first read from
@@ -91,7 +91,11 @@ function M.note(object, value)
    if (can_change or value == nil) and not object.may_be_table then
       object.may_be_table, M.growth = true, M.growth + 1
    end
-   object.is_side_table = object.is_side_table or library.is_side_table(value)
+   local side_table = library.side_table_in(value)
+   if side_table then
+      object.side_tables = object.side_tables or {}
+      object.side_tables[side_table] = true
+   end
 end
 
 --- Add the objects of variables, and the new tables, among some objects to a set.

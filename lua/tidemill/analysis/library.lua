@@ -25,6 +25,8 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field calls_back boolean? it calls the functions that it gets with members of the first argument
 ---@field reads_up_to integer? it reads a list up to this argument, or else to its end
 ---@field reads_clock boolean?
+---@field awaits boolean? it reads the clock, and has its row computed again (api/clock.lua)
+---@field takes_format boolean? its first argument is no time
 ---@field is_random boolean?
 ---@field prints boolean? a person would notice if it ran twice
 ---@field is_unknown boolean? no optimization may rely on what it leaves unchanged
@@ -32,6 +34,7 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field hides boolean? it reaches tables or code in a way that is not followed
 
 local NONE, CLOCK, PRINTS = {}, { reads_clock = true }, { prints = true, is_unknown = true }
+local AWAITS = { reads_clock = true, awaits = true }
 local MEMBERS, ITERATOR = { gives = "members" }, { gives = "iterator", reads_up_to = 2 }
 
 --- The effect of a function that nothing is known of.
@@ -76,7 +79,9 @@ local EFFECTS = {
    ["mill.between"] = COMPUTES, ["mill.field"] = COMPUTES, ["mill.trim"] = COMPUTES,
    ["mill.lower"] = COMPUTES, ["mill.upper"] = COMPUTES,
 
-   ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.date"] = CLOCK, ["os.clock"] = CLOCK,
+   ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.clock"] = CLOCK,
+   ["os.date"] = { reads_clock = true, takes_format = true },
+   ["mill.passed"] = AWAITS, ["mill.today"] = AWAITS,
    ["math.random"] = { is_random = true },
    print = PRINTS, ["io.*"] = PRINTS, ["os.execute"] = PRINTS,
 
@@ -102,6 +107,11 @@ function M.learn(functions, prefix)
 end
 
 M.learn(_G, "")
+
+--- Whether scripts get a function from the library.
+---@param f function
+---@return boolean
+function M.is_known(f) return known[f] ~= nil end
 
 --- Whether a value is a function that was written in a script or in one of its modules.
 ---@param value any
@@ -130,6 +140,14 @@ end
 ---@param value any
 ---@return boolean
 function M.is_side_table(value) return ffi.istype(side_table_type, value) end
+
+--- The mill.table that a value is, or that mill.network has made it of.
+---@param value any
+---@return ffi.cdata*?
+function M.side_table_in(value)
+   if type(value) == "table" and debug.getmetatable(value) then value = rawget(value, "table") end
+   return M.is_side_table(value) and value or nil
+end
 
 --- Whether a value is a string buffer or an object of the FFI. Like a table, it can keep state.
 ---@param value any

@@ -3,6 +3,7 @@
 --- object is only the table's number.
 local abi = require "tidemill.abi"
 local caller = require "tidemill.api.caller"
+local editions = require "tidemill.api.editions"
 local encodings = require "tidemill.api.encodings"
 local format_kinds = require "tidemill.api.format_kinds"
 local formats = require "tidemill.api.formats"
@@ -334,10 +335,25 @@ function M.make(tables, place, given, is_test)
    end
    local t = (query.is_meant(place, given) and of_query or of_file)(place, given, is_test)
    t.label = ("mill.table at %s"):format(caller.line())
-   tables[#tables + 1] = t
+   t.corrects, t.may_be_empty, t.number = given.corrects, given.may_be_empty, #tables + 1
+   tables[t.number] = t
    local made = handle_type(#tables - 1)
    planned[made] = t
    return made
+end
+
+--- The table of the plan that a value is.
+---@param value any
+---@return table?
+function M.planned_of(value) return planned[value or false] end
+
+--- Whether an edit of a table of the plan corrects the changing rows that have read it.
+---@param t table
+---@param job table
+---@return boolean
+function M.corrects(t, job)
+   if t.corrects == nil then return editions.silences("corrected_rows", job) end
+   return t.corrects
 end
 
 --- What tells a table of the plan from others in a lineage.
@@ -360,7 +376,8 @@ function M.describe(tables, spelled, tested)
    for i, t in ipairs(tables) do
       list[i] = formats.describe(t.options, {
          path = t.path, shape = t.shape, label = t.label, encoding = t.options.encoding,
-         settings = t.settings, beside = t.beside,
+         settings = t.settings, beside = t.beside, is_followed = t.is_followed,
+         may_be_empty = t.may_be_empty,
       }, { reads = shapes.columns(t.shape), spelled = spelled, tested = tested, label = t.label })
    end
    return list

@@ -25,6 +25,7 @@ local writer = require "tidemill.compile.writer"
 local M = {}
 
 local TEE_RECORDS = 8192 -- LIMIT_CHUNK_RECORDS_MAX
+local RERUN = 2048 -- MILL_ROW_RERUN
 
 --- How a loop gets its next record, by the kind of the segment's input.
 local input = {}
@@ -225,12 +226,13 @@ local function write_operator(w, segment, i)
    if not is_written then write(w, operator.node, operator) end
 end
 
---- Rows that are given again only for a refresh go no further than where ledgers are.
+--- Rows that are given again, though they have not changed, go only to the ledgers that want them.
 local function skip_refresh(w, segment)
    local first = segment.operators[1] or w.after
-   if not segment.skips_refresh or not first.node or segment.input.kind == "letter" then return end
-   w:skip_if(first.node, ("%s.groups[%s].row %% 2 == 1"):format(
-      w:upvalue("inp", { kind = "input" }), w.origin))
+   local test = segment.skips_refresh and "% 2 == 1" or segment.skips_reruns and ">= " .. RERUN
+   if not test or not first.node or segment.input.kind == "letter" then return end
+   w:skip_if(first.node, ("%s.groups[%s].row %s"):format(w:upvalue("inp", { kind = "input" }),
+      w.origin, test))
 end
 
 --- Write the operators of a segment, one after the other.

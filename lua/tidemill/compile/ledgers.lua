@@ -6,6 +6,7 @@
 --- `forgets` says for each input of a stage whether it tells expired rows from withdrawn ones.
 local computed = require "tidemill.compile.computed"
 local field_names = require "tidemill.api.field_names"
+local following = require "tidemill.compile.following"
 local kept_fields = require "tidemill.compile.kept_fields"
 local summary = require "tidemill.analysis.summary"
 
@@ -79,22 +80,37 @@ local function reading_segments(plan)
    return found
 end
 
---- Set `skips_refresh` of the segments whose producer may give unchanged rows again, and that lead
---- to no ledger. The ledgers of a reader in its former meaning do not count.
+---@param ledger table
+---@return boolean
+local function follows(ledger) return ledger.follows_clock or ledger.follows_tables[1] ~= nil end
+
+--- Set a field of the segments whose producer has ledgers of some kind, and that lead to none.
 ---@param plan table
-function M.mark_skips(plan)
+---@param field string
+---@param is_meant fun(ledger: table): boolean
+local function mark_aside(plan, field, is_meant)
+   if not plan.ledgers[1] then return end
    local leads, has_ledgers = {}, {}
    for _, segment in ipairs(reading_segments(plan)) do
-      if segment.ledger then
+      if segment.ledger and is_meant(plan.ledgers[segment.ledger]) then
          has_ledgers[plan.ledgers[segment.ledger].producer] = true
          for _, passed in ipairs(path_to(plan, segment) or {}) do leads[passed] = true end
       end
    end
-   for _, segment in ipairs(plan.ledgers[1] and plan.segments or {}) do
+   for _, segment in ipairs(plan.segments) do
       local may_skip = not leads[segment] and segment.terminal.kind ~= "state"
       local path = may_skip and path_to(plan, segment)
-      segment.skips_refresh = path and has_ledgers[path[1].input.from] or nil
+      segment[field] = path and has_ledgers[path[1].input.from] or nil
    end
+end
+
+--- Set `skips_refresh` of the segments whose producer may give unchanged rows again, and that lead
+--- to no ledger; and `skips_reruns` of those that lead to none that follows the clock or a table.
+--- The ledgers of a reader in its former meaning do not count.
+---@param plan table
+function M.mark_skips(plan)
+   mark_aside(plan, "skips_refresh", function() return true end)
+   mark_aside(plan, "skips_reruns", follows)
 end
 
 --- Whether each function in a value, or in lists of values, can reach only its arguments.
@@ -154,6 +170,7 @@ function M.plan(plan)
          for _, node in ipairs(nodes) do table.insert(ledger.nodes, node) end
       end
    end
+   for _, ledger in ipairs(plan.ledgers) do following.mark(ledger) end
    M.mark_skips(plan)
    mark_repeats(plan)
 end
@@ -180,6 +197,7 @@ local function hash_of(ledger)
          node.acc and node.acc.result or false, asked_of(node),
       }
    end
+   if ledger.follower then all[#all + 1] = { ledger.follows_tables[1] ~= nil } end
    return computed.hash(all)
 end
 
@@ -196,7 +214,8 @@ function M.describe(plan)
          has_windows = plan.stages[ledger.producer].node.windowed,
          wants_repeats = reader.wants_repeats, wants_settled = reader.wants_settled,
          keeps_forgotten = reader.keeps_forgotten or (reader.forgets or {})[ledger.input + 1],
-         keeps_failed = reader.keeps_failed,
+         keeps_failed = reader.keeps_failed, follows_clock = ledger.follows_clock,
+         follows_tables = ledger.follows_tables,
       }
       list[i].need, list[i].makers = kept_fields.of_ledger(ledger, reader)
    end

@@ -16,6 +16,7 @@ local cluster_check = require "tidemill.compile.cluster_check"
 local collections = require "tidemill.values.collections"
 local columns = require "tidemill.compile.columns"
 local fields = require "tidemill.compile.fields"
+local following = require "tidemill.compile.following"
 local format_kinds = require "tidemill.api.format_kinds"
 local graph = require "tidemill.compile.graph"
 local joining = require "tidemill.api.joining"
@@ -314,6 +315,7 @@ function M.make(job)
    for _, stage in ipairs(plan.stages) do planner:stage_segments(stage.node) end
    mark_native(plan)
    mark_declared(job)
+   following.check(plan, readers)
    ledgers.plan(plan)
    kept_fields.plan(plan, readers, job)
    check_targets(plan)

@@ -3,6 +3,7 @@
 local codegen = require "tidemill.compile.codegen"
 local command_script = require "tidemill.tools.command_script"
 local graph = require "tidemill.compile.graph"
+local following = require "tidemill.compile.following"
 local kept_fields = require "tidemill.compile.kept_fields"
 local launch_module = require "tidemill.tools.launch"
 local printing = require "tidemill.tools.printing"
@@ -87,9 +88,9 @@ local function print_changes(plan)
    print_line("\n%s", table.concat(lines, "\n"))
    if plan.ledgers[1] then print_line("") end
    for _, ledger in ipairs(plan.ledgers) do
-      print_line("ledger %d: what the rows of stage %d (%s) gave to stage %d (%s)", ledger.id,
+      print_line("ledger %d: what the rows of stage %d (%s) gave to stage %d (%s)%s", ledger.id,
          ledger.producer, plan.stages[ledger.producer].node.kind, ledger.reader,
-         plan.stages[ledger.reader].node.kind)
+         plan.stages[ledger.reader].node.kind, following.show(ledger))
    end
    for i, stage in ipairs(plan.stages) do
       local kept = kept_fields.show(stage.node)

@@ -66,6 +66,11 @@ local function print_changes(operators)
             rows(c.ledger_rows), size(c.ledger_bytes),
             c.fan_out > 0 and "; the largest fan-out of a change is " .. rows(c.fan_out) or ""))
       end
+      if o.reruns and o.reruns.rows > 0 then
+         printing.line(("%s: keeps %s to compute again; %s waiting for the clock%s"):format(
+            printing.step(o), rows(o.reruns.rows), rows(o.reruns.waiting),
+            o.reruns.correcting > 0 and "; it is correcting them for an edited table" or ""))
+      end
    end
 end
 

@@ -151,7 +151,7 @@ it("the clock and side tables are found, also in helpers", function()
    for _, body in ipairs { "return mill.now()", "return same(now)()", "return os.time()" } do
       assert.is_true(effects_of(body).reads_clock, body)
    end
-   assert.is_true(effects_of("return same(zones)[e.id]").reads_side_table)
+   assert.is_truthy(next(effects_of("return same(zones)[e.id]").side_tables))
    local found = effects_of "return mill.copy(e), t[e.id]"
-   assert.is_falsy(found.reads_clock or found.reads_side_table)
+   assert.is_falsy(found.reads_clock or next(found.side_tables))
 end)

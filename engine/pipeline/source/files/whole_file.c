@@ -1,8 +1,12 @@
 #include "pipeline/source/files/whole_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -10,11 +14,40 @@
 #include "pipeline/source/files/text_stream.h"
 
 #define STEP_BYTES ((size_t)256 * KIB)
+#define CIFS_MAGIC 0xff534d42u /* older kernel headers lack these two */
+#define SMB2_MAGIC 0xfe534d42u
 
 bool whole_file_is_same(const struct listed_file *a, const struct listed_file *b)
 {
     return file_identity_equal(&a->identity, &b->identity) && a->size == b->size &&
            a->mtime_ns == b->mtime_ns;
+}
+
+/* NFS and SMB answer "busy" unless the server has delegated the file. */
+static bool refuses_leases(const struct statfs *system)
+{
+    uint32_t type = (uint32_t)system->f_type;
+    return type == NFS_SUPER_MAGIC || type == CIFS_MAGIC || type == SMB2_MAGIC;
+}
+
+/* Linux grants a read lease only on a file without writers; closing the file ends it. A writer that
+ * comes meanwhile sends the holder a signal, so choose one that is ignored. */
+enum file_writers whole_file_find_writers(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0) {
+        return FILE_WRITERS_UNKNOWN;
+    }
+    struct statfs system;
+    bool is_local = fstatfs(fd, &system) == 0 && !refuses_leases(&system);
+    enum file_writers found = FILE_WRITERS_UNKNOWN;
+    if (is_local && fcntl(fd, F_SETSIG, SIGURG) == 0) {
+        found = fcntl(fd, F_SETLEASE, F_RDLCK) == 0 ? FILE_HAS_NO_WRITER
+                : errno == EAGAIN                   ? FILE_HAS_WRITER
+                                                    : FILE_WRITERS_UNKNOWN;
+    }
+    close(fd);
+    return found;
 }
 
 static int fail_as_changed(const char *path, struct error *e)

@@ -27,5 +27,11 @@ int whole_file_read(const char *path, const struct file_reading *reading, size_t
                     struct buffer *into, struct listed_file *as, struct error *e)
     __attribute__((warn_unused_result));
 
+enum file_writers { FILE_HAS_NO_WRITER, FILE_HAS_WRITER, FILE_WRITERS_UNKNOWN };
+
+/** Whether a process has a file open for writing. Only its owner and root can find that out, and
+ *  not on every file system. */
+enum file_writers whole_file_find_writers(const char *path);
+
 /** Whether a file has not changed. */
 bool whole_file_is_same(const struct listed_file *a, const struct listed_file *b);

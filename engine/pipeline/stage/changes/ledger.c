@@ -8,67 +8,11 @@
 #include "pipeline/data/key.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/changes/ledger_entry.h"
-#include "pipeline/stage/changes/ledger_note.h"
-#include "pipeline/stage/changes/narrowed.h"
-#include "pipeline/stage/shard.h"
+#include "pipeline/stage/changes/ledger_run.h"
 #include "pipeline/stage/types/place_changes.h"
-#include "pipeline/stage/types/state_map.h"
 
-#define IDS_MAX        STAGE_CHUNK_GROUPS_MAX
 #define SEEN_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 #define NO_GROUP       UINT32_MAX
-
-enum { SEEN_GIVEN, SEEN_FORGOTTEN }; /* inputs of `seen` */
-
-struct ledger {
-    const struct graph_ledger *plan;
-    uint32_t index; /* in the graph */
-    char prefix[LEDGER_PREFIX_BYTES];
-    struct ledger_note stored;
-    struct ledger_note note;
-    struct narrowed narrowed;
-    bool is_stale;
-    bool is_refreshed;     /* what the producer does not give in this epoch is withdrawn */
-    uint64_t first_put_ms; /* the earliest end of the entries that this epoch has written */
-};
-
-/* An id, as in the keys of a ledger. */
-struct row_id {
-    struct slice bytes;
-    uint32_t group; /* in the chunk, or NO_GROUP */
-    uint32_t flags; /* enum mill_row_flag */
-};
-
-struct id_list {
-    struct row_id *items; /* 2 * IDS_MAX: those of a chunk, and as many that are gone */
-    uint32_t count;
-    struct arena arena;
-};
-
-struct ledgers {
-    struct stage_chunk *c;
-    struct ledger *items;
-    uint32_t count;
-    struct id_list ids; /* those that are gone wait for the next chunk, whose ids are near them */
-    bool notes_seen;    /* `seen` gets all ids: some rows will be withdrawn unless they are there */
-    struct mill_shuffle seen;
-    uint32_t collected; /* where the last search in the given rows has ended */
-    struct state_lookup lookup;
-    struct arena keys; /* of a lookup */
-    struct buffer bytes;
-    struct buffer id;
-    struct buffer scratch;
-};
-
-static int damaged(struct error *e)
-{
-    return error_set(e, MILL_ECORRUPT, "a changing row in the data directory is damaged");
-}
-
-static struct store_batch *changes_of(const struct ledgers *all, const struct ledger *l)
-{
-    return delta_batch(all->c->task->delta, l->plan->reader, all->c->task->shard);
-}
 
 static void note_changes(const struct ledgers *all, const struct ledger *l)
 {
@@ -149,7 +93,7 @@ static int send_difference(struct ledgers *all, struct ledger *l, struct slice k
             entry_next_row(&new);
         }
     }
-    return rc == 0 && old.in.failed ? damaged(e) : rc;
+    return rc == 0 && old.in.failed ? ledger_damaged(e) : rc;
 }
 
 static void write_entry(struct ledgers *all, struct ledger *l, struct slice key, struct slice old,
@@ -160,7 +104,7 @@ static void write_entry(struct ledgers *all, struct ledger *l, struct slice key,
         l->note.bytes -= key.size + old.size;
     }
     if (new.size == 0) {
-        store_batch_remove(changes_of(all, l), STORE_STATE, key);
+        store_batch_remove(ledger_changes(all, l), STORE_STATE, key);
         note_changes(all, l);
         return;
     }
@@ -168,12 +112,12 @@ static void write_entry(struct ledgers *all, struct ledger *l, struct slice key,
     l->first_put_ms = end_ms < l->first_put_ms ? end_ms : l->first_put_ms;
     l->note.entries++;
     l->note.bytes += key.size + new.size;
-    store_batch_put(changes_of(all, l), STORE_STATE, key, new);
+    store_batch_put(ledger_changes(all, l), STORE_STATE, key, new);
     note_changes(all, l);
 }
 
-static int withdraw(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
-                    struct error *e)
+int ledger_withdraw_entry(struct ledgers *all, struct ledger *l, struct slice key,
+                          struct slice entry, struct error *e)
 {
     const struct slice entries[] = {entry, {"", 0}};
     write_entry(all, l, key, entry, entries[1]);
@@ -188,23 +132,21 @@ static int send_settled(struct ledgers *all, const struct ledger *l, struct slic
     for (entry_first_row(&r, entry); rc == 0 && r.row.size > 0; entry_next_row(&r)) {
         rc = send(all, l, key, &r, CHANGE_SETTLED, e);
     }
-    return rc == 0 && r.in.failed ? damaged(e) : rc;
+    return rc == 0 && r.in.failed ? ledger_damaged(e) : rc;
 }
 
-/* Remove an entry whose rows stay with the reader. */
-static int settle(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
-                  struct error *e)
+int ledger_settle_entry(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
+                        struct error *e)
 {
     write_entry(all, l, key, entry, (struct slice){"", 0});
     return l->plan->wants_settled ? send_settled(all, l, key, entry, e) : 0;
 }
 
-/* Remove the entry of a row that has expired. @param last  what its last version has given */
-static int forget(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
-                  struct slice last, struct error *e)
+int ledger_forget_entry(struct ledgers *all, struct ledger *l, struct slice key, struct slice entry,
+                        struct slice last, struct error *e)
 {
     if (!l->plan->keeps_forgotten) {
-        return withdraw(all, l, key, entry, e);
+        return ledger_withdraw_entry(all, l, key, entry, e);
     }
     const struct slice entries[] = {entry, last};
     write_entry(all, l, key, entry, (struct slice){"", 0});
@@ -303,7 +245,8 @@ static bool collect(struct ledgers *all, struct ledger *l, uint32_t group)
 static bool may_stand(struct ledgers *all, struct ledger *l, const struct row_id *id,
                       struct slice old)
 {
-    if (l->plan->keeps_failed || (id->flags & MILL_ROW_AGAIN) == 0) {
+    if (l->plan->keeps_failed ||
+        (id->flags & (MILL_ROW_AGAIN | MILL_ROW_RERUN)) != MILL_ROW_AGAIN) {
         return l->plan->keeps_failed;
     }
     if (l->narrowed.lacks_fields && old.data != NULL) {
@@ -332,7 +275,7 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     const struct slice entries[] = {old.data == NULL ? (struct slice){"", 0} : old, new};
     if ((id->flags & LEDGER_ROW_FORGOTTEN) != 0) {
         bool is_given = (id->flags & MILL_ROW_GONE) == 0;
-        return forget(all, l, key, entries[0], is_given ? new : entries[0], e);
+        return ledger_forget_entry(all, l, key, entries[0], is_given ? new : entries[0], e);
     }
     if (!slice_equal(entries[0], new)) {
         write_entry(all, l, key, entries[0], new);
@@ -340,7 +283,7 @@ static int take_row(struct ledgers *all, struct ledger *l, const struct row_id *
     return send_difference(all, l, key, entries, id, e);
 }
 
-static struct slice key_of(struct ledgers *all, const struct ledger *l, struct slice id)
+struct slice ledger_key(struct ledgers *all, const struct ledger *l, struct slice id)
 {
     char *key = arena_alloc(&all->keys, LEDGER_PREFIX_BYTES + id.size);
     memcpy(key, l->prefix, LEDGER_PREFIX_BYTES);
@@ -358,6 +301,7 @@ static bool may_have_entry(const struct ledger *l, const struct row_id *id)
 static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list *list,
                     struct error *e)
 {
+    bool skips_unchanged = !l->is_refreshed && !graph_ledger_follows(l->plan);
     int rc = 0;
     for (uint32_t at = 0; at < list->count && rc == 0;) {
         const struct row_id *taken[IDS_MAX];
@@ -365,13 +309,13 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
         uint32_t asked = 0;
         for (; at < list->count && count < all->lookup.wanted; at++) {
             const struct row_id *id = &list->items[at];
-            if (!l->is_refreshed &&
+            if (skips_unchanged &&
                 (id->flags & (MILL_ROW_AGAIN | LEDGER_ROW_RESTATED)) == MILL_ROW_AGAIN) {
                 continue;
             }
             taken[count++] = id;
             if (may_have_entry(l, id)) {
-                all->lookup.keys[asked++] = key_of(all, l, id->bytes);
+                all->lookup.keys[asked++] = ledger_key(all, l, id->bytes);
             }
         }
         all->lookup.count = asked;
@@ -382,7 +326,7 @@ static int take_ids(struct ledgers *all, struct ledger *l, const struct id_list 
                               e);
                 found++;
             } else {
-                rc = take_row(all, l, taken[i], key_of(all, l, taken[i]->bytes),
+                rc = take_row(all, l, taken[i], ledger_key(all, l, taken[i]->bytes),
                               (struct slice){NULL, 0}, e);
             }
         }
@@ -417,6 +361,7 @@ static int take_list(struct ledgers *all, struct id_list *list, uint32_t given, 
     for (uint32_t i = 0; i < all->count && rc == 0; i++) {
         rc = take_ids(all, &all->items[i], list, e);
     }
+    rc = rc == 0 ? reruns_take(all->reruns, list->items, list->count, e) : rc;
     list->count = 0;
     arena_reset(&list->arena);
     return rc;
@@ -507,180 +452,8 @@ int ledgers_forget(struct stage_chunk *c, struct slice key, struct error *e)
     check(c->groups_run == 0);
     all->notes_seen = true;
     struct slice id = id_of(all, key, (struct change_window){0, 0}, (struct slice){"", 0});
-    return note_seen(all, id, SEEN_FORGOTTEN, e);
-}
-
-/* --- rows that were not given --- */
-
-/* Rows of windows that end by this time will never change again. */
-static uint64_t settled_until(const struct stage_chunk *c)
-{
-    const struct graph *g = c->h->graph;
-    const struct graph_stage *owner = &g->stages[stage_state_owner(g, c->task->stage)];
-    int64_t gone_ms = stage_ops_of(owner)->gone_until(owner, c->task);
-    int64_t gap_ms = owner->window.kind == WINDOW_SESSION ? owner->window.size_ms : 0;
-    return gone_ms > gap_ms ? (uint64_t)(gone_ms - gap_ms) : 0;
-}
-
-/*
- * A refresh leaves the rows of windows that end by this time. A window of events may be missing
- * although it is not settled: it closed before --reset-time, or before the script had fill. Its row
- * is still right, unless the producer's state is another one or was edited.
- */
-static uint64_t stays_until(const struct stage_chunk *c, const struct ledger *l,
-                            uint64_t settled_ms)
-{
-    bool is_same = l->stored.producer.birth == l->note.producer.birth &&
-                   l->stored.producer.edits == l->note.producer.edits;
-    return is_same && !c->stage->reads_changes ? UINT64_MAX : settled_ms;
-}
-
-/* Walk over the entries of a slot whose windows end in [from_ms, to_ms). */
-static struct store_iterator *iterate(const struct ledgers *all, const char *prefix,
-                                      uint64_t from_ms, uint64_t to_ms)
-{
-    char bounds[2][LEDGER_PREFIX_BYTES + sizeof(uint64_t)];
-    memcpy(bounds[0], prefix, LEDGER_PREFIX_BYTES);
-    memcpy(bounds[1], prefix, LEDGER_PREFIX_BYTES);
-    bytes_put_u64(bounds[0] + LEDGER_PREFIX_BYTES, from_ms);
-    bytes_put_u64(bounds[1] + LEDGER_PREFIX_BYTES, to_ms);
-    return store_iterate(all->c->task->store, STORE_STATE,
-                         (struct slice){bounds[0], sizeof bounds[0]},
-                         (struct slice){bounds[1], sizeof bounds[1]});
-}
-
-static int next_entry(struct store_iterator *i, struct slice *key, struct slice *entry,
-                      struct error *e)
-{
-    int rc = store_next(i, key, entry, e);
-    return rc == 1 && key->size <= LEDGER_PREFIX_BYTES + CHANGE_ADDRESS_HEAD_BYTES ? damaged(e)
-                                                                                   : rc;
-}
-
-/* The note spares the walk the entries that earlier epochs have removed. */
-static int settle_old(struct ledgers *all, struct ledger *l, uint64_t until_ms, struct error *e)
-{
-    uint64_t from_ms = l->note.settled_ms + 1;
-    if (until_ms < from_ms || l->stored.entries == 0) {
-        return 0;
-    }
-    l->note.settled_ms = until_ms;
-    OWNED_ITERATOR *i = iterate(all, l->prefix, from_ms, until_ms + 1);
-    struct slice key;
-    struct slice entry;
-    int rc = 0;
-    while (rc == 0 && (rc = next_entry(i, &key, &entry, e)) == 1) {
-        rc = settle(all, l, key, entry, e);
-    }
-    return rc;
-}
-
-struct sweep {
-    struct ledgers *all;
-    struct ledger *l;
-    const char *prefix;
-    uint64_t stays_ms; /* see stays_until */
-};
-
-/* Withdraw the entries of a slot whose ids are not among those that were given. */
-static int sweep(void *context, struct merge *m, struct error *e)
-{
-    const struct sweep *s = context;
-    OWNED_ITERATOR *i = iterate(s->all, s->prefix, 0, UINT64_MAX);
-    const struct shuffle_entry *seen = NULL;
-    struct slice key;
-    struct slice entry;
-    int has_seen = m == NULL ? 0 : merge_next(m, &seen, e);
-    int rc = 0;
-    while (rc == 0 && has_seen >= 0 && (rc = next_entry(i, &key, &entry, e)) == 1) {
-        struct slice id = {key.data + LEDGER_PREFIX_BYTES, key.size - LEDGER_PREFIX_BYTES};
-        int order = 1;
-        while (has_seen == 1 &&
-               (order = key_compare(seen->key, seen->key_size, id.data, id.size)) < 0) {
-            has_seen = merge_next(m, &seen, e);
-        }
-        uint64_t end_ms = bytes_get_u64(id.data);
-        bool is_seen = has_seen == 1 && order == 0;
-        if (is_seen) {
-            rc = seen->input == SEEN_FORGOTTEN ? forget(s->all, s->l, key, entry, entry, e) : 0;
-        } else {
-            bool stays = end_ms != 0 && end_ms <= s->stays_ms;
-            rc = stays ? 0 : withdraw(s->all, s->l, key, entry, e);
-        }
-    }
-    return has_seen < 0 ? has_seen : rc;
-}
-
-/* Withdraw the keys that were forgotten, and have not begun again. */
-static int take_forgotten(void *context, struct merge *m, struct error *e)
-{
-    const struct sweep *s = context;
-    struct ledgers *all = s->all;
-    OWNED_BUFFER last = {.max = SIZE_MAX / 2};
-    const struct shuffle_entry *seen = NULL;
-    int rc = 0;
-    while (rc == 0 && (rc = merge_next(m, &seen, e)) == 1) {
-        struct slice id = {seen->key, seen->key_size};
-        bool is_gone = seen->input == SEEN_FORGOTTEN && !slice_equal(id, buffer_slice(&last));
-        buffer_clear(&last);
-        (void)!buffer_append(&last, id.data, id.size);
-        all->lookup.keys[0] = key_of(all, s->l, id);
-        all->lookup.count = 1;
-        rc = is_gone ? state_lookup_run(&all->lookup, e) : 0;
-        if (rc == 0 && is_gone && all->lookup.found[0].data != NULL) {
-            struct slice entry = all->lookup.found[0];
-            rc = forget(all, s->l, all->lookup.keys[0], entry, entry, e);
-        }
-        arena_reset(&all->keys);
-    }
-    return rc;
-}
-
-static int read_seen(struct sweep *s, shard_read_fn fn, struct error *e)
-{
-    struct mill_shuffle *seen = &s->all->seen;
-    struct merge m;
-    int rc = merge_open(&m, &seen, 1, s->all->c->task->shard, e);
-    rc = rc == 0 ? fn(s, &m, e) : rc;
-    merge_close(&m);
-    return rc;
-}
-
-/* The reader's last ledger withdraws what came from producers that the script has no more. */
-static int sweep_later_slots(struct ledgers *all, const struct ledger *last, struct error *e)
-{
-    struct ledger l = *last;
-    int rc = 0;
-    for (uint32_t slot = last->plan->slot + 1u; slot < LIMIT_LEDGER_SLOTS && rc == 0; slot++) {
-        l.prefix[STATE_KEY_HEADER_BYTES] = (char)slot;
-        rc = ledger_note_read(all->c->task->store, l.prefix, &l.note, e);
-        if (rc != 0 || l.note.hash == 0) {
-            break;
-        }
-        rc = sweep(&(struct sweep){all, &l, l.prefix, 0}, NULL, e);
-        store_batch_remove(changes_of(all, &l), STORE_STATE,
-                           (struct slice){l.prefix, sizeof l.prefix});
-    }
-    return rc;
-}
-
-static int finish(struct ledgers *all, struct ledger *l, struct error *e)
-{
-    uint64_t settled_ms = l->plan->has_windows ? settled_until(all->c) : 0;
-    struct sweep s = {all, l, l->prefix, stays_until(all->c, l, settled_ms)};
-    bool is_changed = l->note.hash != l->stored.hash;
-    int rc = is_changed && l->plan->is_last ? sweep_later_slots(all, l, e) : 0;
-    if (rc == 0 && all->notes_seen && l->stored.entries > 0) {
-        rc = read_seen(&s, l->is_refreshed ? sweep : take_forgotten, e);
-    }
-    rc = rc == 0 && settled_ms > 0 ? settle_old(all, l, settled_ms, e) : rc;
-    if (l->first_put_ms > 0 && l->first_put_ms <= l->note.settled_ms) {
-        l->note.settled_ms = l->first_put_ms - 1;
-    }
-    if (rc == 0 && !ledger_note_equals(&l->note, &l->stored)) {
-        ledger_note_put(changes_of(all, l), l->prefix, &l->note);
-    }
-    return rc;
+    int rc = reruns_forget(all->reruns, id, e);
+    return rc == 0 ? note_seen(all, id, SEEN_FORGOTTEN, e) : rc;
 }
 
 /* --- opening and closing --- */
@@ -709,8 +482,7 @@ static int open_ledger(struct ledgers *all, uint32_t index, const struct produce
         return rc;
     }
     /* A producer that cannot give its rows again leaves them as they are, unless it is new. */
-    const struct stage_ops *ops = stage_ops_of(c->stage);
-    bool gives_all = ops->can_give_all != NULL && ops->can_give_all(c->stage);
+    bool gives_all = stage_can_give_all(c->stage);
     l->is_refreshed = gives_all || l->stored.producer.birth != of->birth;
     l->note.hash = ledger_note_hash(l->plan);
     l->note.producer = *of;
@@ -757,7 +529,7 @@ int ledgers_open(struct stage_chunk *c, struct error *e)
     for (uint32_t i = 0; i < g->ledger_count && rc == 0; i++) {
         rc = graph_ledger_is_of(g, i, c->task->stage) ? open_ledger(all, i, &of, e) : 0;
     }
-    return rc;
+    return rc == 0 ? reruns_open(&all->reruns, c, e) : rc;
 }
 
 bool ledgers_absorb_repeats(const struct stage_chunk *c)
@@ -778,8 +550,9 @@ int ledgers_close(struct stage_chunk *c, int rc, struct error *e)
         return rc;
     }
     rc = rc == 0 ? take_list(all, &all->ids, 0, e) : rc;
+    rc = reruns_close(all->reruns, rc, e);
     for (uint32_t i = 0; i < all->count; i++) {
-        rc = rc == 0 ? finish(all, &all->items[i], e) : rc;
+        rc = rc == 0 ? ledger_finish(all, &all->items[i], e) : rc;
         narrowed_deinit(&all->items[i].narrowed);
     }
     shuffle_deinit(&all->seen);

@@ -17,21 +17,16 @@
  *         -> for each row: its branch u8, the row as a string of flow/change.h
  *
  * A *refresh* has the producer give all its rows again, and withdraws what it has not given.
- * ledger_note.h says when one is due.
+ * ledger_note.h says when one is due. Single rows run again when the clock or a side table changes
+ * what they become: reruns.h.
  *
  * @thread the host's worker
  */
 #pragma once
 
 #include "pipeline/flow/change.h"
+#include "pipeline/stage/changes/row_id.h"
 #include "pipeline/stage/stage_chunk.h"
-
-/** In mill_group.row, beside enum mill_row_flag: the row is forgotten after this version. */
-#define LEDGER_ROW_FORGOTTEN 0x100u
-/** Likewise, with MILL_ROW_AGAIN: it comes with other fields, so no ledger skips it. */
-#define LEDGER_ROW_RESTATED 0x200u
-/** Likewise: it is a new version, but has the value of the last one. */
-#define LEDGER_ROW_SAME 0x400u
 
 /** Open the ledgers of the chunk's stage, and set c->ledgers and c->gives_all. ledgers_close must
  * follow, also after a failure. @return 0, MILL_ECORRUPT, MILL_EIO */

@@ -199,6 +199,14 @@ bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
            n->producer.edits != of->edits || ledger_lacks_fields(l, n);
 }
 
+uint64_t ledger_settled_until(const struct graph *g, const struct stage_task *t)
+{
+    const struct graph_stage *owner = &g->stages[stage_state_owner(g, t->stage)];
+    int64_t gone_ms = stage_ops_of(owner)->gone_until(owner, t);
+    int64_t gap_ms = owner->window.kind == WINDOW_SESSION ? owner->window.size_ms : 0;
+    return gone_ms > gap_ms ? (uint64_t)(gone_ms - gap_ms) : 0;
+}
+
 /* A producer that has never run has nothing to give, unless it ran before it had a ledger. */
 static bool has_rows(const struct stage_task *t, uint32_t shard)
 {

@@ -79,6 +79,8 @@ bool ledger_lacks_fields(const struct graph_ledger *l, const struct ledger_note 
 bool ledger_is_edited(const struct graph_ledger *l, const struct ledger_note *n);
 bool ledger_is_stale(const struct graph_ledger *l, const struct ledger_note *n,
                      const struct producer_note *of);
+/** The producer's rows of windows that end by this time will never change again. */
+uint64_t ledger_settled_until(const struct graph *g, const struct stage_task *t);
 /** Whether a ledger of the task's stage is stale or inherits in a shard that is not ignored, or
  * cannot be read. */
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t);

@@ -88,6 +88,22 @@ return {
             example = "events:map(function(e) return mill.with(e, { seen = mill.now() }) end)",
             page = "mill.md",
          },
+         passed = {
+            summary = "Returns whether the job's clock has reached a time. A changing row is "
+               .. "computed again at that moment. A null never passes.",
+            parameters = { { "time", "number|string|nil", "as for `mill.time`" } },
+            result = "boolean",
+            example = "subscriptions:filter(function(_, s) return not mill.passed(s.ends) end)",
+            page = "operators/changes.md#following-the-clock",
+         },
+         today = {
+            summary = "Returns the date on the job's clock, such as `2024-05-01`. A changing row "
+               .. "is computed again at midnight.",
+            parameters = { { "zone?", "string", "by default UTC" } },
+            result = "string",
+            example = "bills:filter(function(_, b) return b.due < mill.today(\"Europe/Rome\") end)",
+            page = "operators/changes.md#following-the-clock",
+         },
          origin = {
             summary = "Returns the origin of the current record, as a table. Raises an error "
                .. "after a shuffle.",

@@ -2,6 +2,15 @@
 ---@type tidemill.Room
 return {
    summary = "How the rows of a side table are looked up.",
+   differences = {
+      corrected_rows = {
+         of = "changing rows that read a side table",
+         v1 = "they keep the table's old values until they change, with a warning.",
+         v2 = "an edit of the table corrects them. The functions of `reduce` and `aggregate` may "
+            .. "not read it.",
+         write = "To keep the value of the moment, give the table `corrects = false`.",
+      },
+   },
    groups = {
       table_lookup = {
          summary = "How the rows of a `mill.table` are looked up.",
@@ -17,6 +26,16 @@ return {
                type = "boolean", otherwise = "the last row, with a warning",
                help = "With `true`, a lookup returns a list of all rows with the key. With "
                   .. "`false`, it returns the last one.",
+            },
+            corrects = {
+               type = "boolean", otherwise = "`true`",
+               help = "Whether an edit of the table corrects the changing rows that have read it. "
+                  .. "With `false`, a row keeps the value of the moment at which it changed.",
+            },
+            may_be_empty = {
+               type = "boolean", default = false,
+               help = "Whether a table without rows is valid. Otherwise it causes a warning, and "
+                  .. "corrects no changing rows.",
             },
             from = {
                type = "string",

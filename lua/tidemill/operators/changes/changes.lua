@@ -1,9 +1,11 @@
 --- changes: an event for each changing row that comes, changes or goes
 --- (engine/operators/changes/changes.c).
 local abi = require "tidemill.abi"
+local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local options = require "tidemill.api.options"
 local rows = require "tidemill.operators.changes.rows"
+local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
 local timing = require "tidemill.api.timing"
 local values = require "tidemill.values.values"
@@ -28,6 +30,16 @@ local function changes(stream, given)
       reads_changes = true, event = inference.time_of(input), only_frees = true,
       has_open_windows = window and window.emit == "update",
    }
+end
+
+--- Add such a stage that gives each new version as it is: updates() of rows that follow the clock.
+---@param stream table
+---@return table stream
+function M.add_versions(stream)
+   local input, node = stream.node, changes(stream)
+   node.stage, node.kind, node.title, node.gives_versions = "changes", "changes", "updates", true
+   node.keyed, node.windowed = input.keyed, input.windowed
+   return stages.add_node(stream, node)
 end
 
 M.methods = { changes = changes }
@@ -99,8 +111,19 @@ local WRAPPED = {
    end,
 }
 
+local VERSIONS = {
+   write = function(w, node)
+      rows.read_time(w, node)
+      w:add("local v = %s", M.read_side(w, node, 1))
+      groups.drop_if(w, "v == nil")
+      w:unmark("v")
+   end,
+}
+
 ---@param node table
 ---@return table
-function M.head(node) return node.key_of and WRAPPED or RECORDS end
+function M.head(node)
+   return node.key_of and WRAPPED or node.gives_versions and VERSIONS or RECORDS
+end
 
 return M

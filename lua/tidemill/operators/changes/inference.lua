@@ -12,6 +12,7 @@
 ---     expire_in     a running() with a ttl before it. Outputs keep the rows that it forgets...
 ---     undone_by     ...unless this step has taken them for withdrawn
 ---     is_mapped     a function has made the values since the producer
+---     awaits        a function since the producer follows the clock (api/clock.lua)
 ---     is_plain      each row of such a producer comes here under its own key and window, or a
 ---                   null in its place. So a target needs no ledger to stay right
 ---
@@ -24,9 +25,11 @@ local caller = require "tidemill.api.caller"
 local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local inputs = require "tidemill.api.inputs"
+local moments = require "tidemill.api.moments"
 local operators = require "tidemill.api.operators"
 local options = require "tidemill.api.options"
 local step_names = require "tidemill.api.step_names"
+local tables = require "tidemill.api.tables"
 
 local M = {}
 
@@ -83,7 +86,7 @@ end
 
 local OF_ALL = { "is_released", "is_plain", "never_go" }
 local OF_ANY = {
-   "is_corrected", "dropped_by", "shares_keys", "is_mapped", "expire_in", "undone_by",
+   "is_corrected", "dropped_by", "shares_keys", "is_mapped", "expire_in", "undone_by", "awaits",
 }
 
 --- What the changing rows of several streams have in common.
@@ -125,6 +128,21 @@ local function follow_filter(node, changes)
    end
    changes.is_plain, changes.dropped_by = false, step_names.of(node)
    changes.is_released = changes.is_released and not changes.is_corrected
+end
+
+--- Rows that are computed again without a change reach only readers with a ledger.
+---@param node table
+---@param changes table
+---@param job table
+local function note_moment(node, changes, job)
+   local moment = moments.of_results(node)
+   local is_new = moment.awaits -- no released script has it
+   for _, t in ipairs(moment.tables) do
+      changes.is_plain = changes.is_plain and not tables.corrects(t, job)
+      is_new = is_new or t.corrects
+   end
+   if is_new then changes.is_plain, changes.is_released = false, false end
+   if moment.awaits then changes.awaits, changes.never_go = true, nil end
 end
 
 --- Whether each row stays one row, with its key.
@@ -216,12 +234,17 @@ end
 
 --- Describe the records of a new node that is no output, or refuse it.
 ---@param node table
-function M.inherit(node)
-   if node.changes then return name_producer(node) end
+---@param job table
+function M.inherit(node, job)
+   if node.changes then
+      note_moment(node, node.changes, job)
+      return name_producer(node)
+   end
    local operator, changes = operators.of(node), M.unite(inputs.of(node))
    if operator and not node.inputs then node.versions_from = node.input.versions_from end
    if not changes or node.reads_changes or operator and operator.gives_events then return end
    if operator then
+      note_moment(node, changes, job)
       follow_operator(node, operator, changes)
       pass_row_time(node)
    elseif node.pass_withdrawals or node.stands_for then

@@ -37,6 +37,11 @@ local stream = {
       parameters = {}, result = STREAM, example = "amounts:running():sum():updates()",
       page = PAGE .. "#back-to-events", is = "operator", code = "updates", depends_on = "batches",
    },
+   stamp = {
+      summary = "Sets a field to the time at which a row got its present value, or an event came.",
+      parameters = { { "field", "string" } }, result = STREAM, is = "operator", code = "stamp",
+      example = 'orders:stamp("changed_at")', page = PAGE .. "#stamp", depends_on = "batches",
+   },
    changes = {
       summary = "Turns changing rows into events: a record `{key =, old =, new =}` for each row "
          .. "that is inserted, updated or withdrawn.",
@@ -60,6 +65,11 @@ return {
          v1 = "while a new table is empty, they find no match.",
          v2 = "they wait for the first row of a new table.",
          write = "To end the wait sooner, set the job's `max_outage`.",
+      },
+      clock_in_rows = {
+         of = "`mill.now()` or `os.time()` in a function of changing rows",
+         v1 = "it is read only when a row changes, with a warning.", v2 = "it is refused.",
+         write = "Write `mill.passed` or `mill.today`, or put `stamp` before the step.",
       },
       running_versions = {
          of = 'a step that cannot undo a row, after `running()` or `emit = "update"`',

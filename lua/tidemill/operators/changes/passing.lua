@@ -28,6 +28,29 @@ local function complete(node, like, base)
    return node
 end
 
+--- The two stages with nothing between them, for a step that works in the second. That one is the
+--- step's own, and the first is derived for it.
+---@param input table the node with the changing rows
+---@param name string of the step
+---@param key_of function as for M.wrap
+---@return table before
+---@return table after without its kind
+function M.around(input, name, key_of)
+   inference.need_withdrawals(input)
+   local like = setmetatable({ kind = name, title = name }, { __index = input })
+   local before = complete({
+      stage = "changes", reads_changes = true, input = input, keyed = true, key_of = key_of,
+   }, like, "rows before " .. name)
+   before.line = nil
+   local node = latest.node(before)
+   node.stage, node.keyed, node.unwraps, node.orders_by_time = "latest", input.keyed, true, false
+   node.changes, node.expires, node.is_table = inference.unite { input }, nil, nil
+   node.changes.is_plain, node.changes.is_released, node.changes.awaits = false, false, nil
+   if node.changes.expire_in then node.changes.undone_by = name end
+   if node.windowed then rows.expire_windows(node, node.changes.for_ms) end
+   return before, node
+end
+
 --- Put the two stages around one that the job has. Its readers hold its table, so that table
 --- becomes the last of the three, and the stage moves to a new one.
 ---@param node table the stage

@@ -9,8 +9,9 @@ local M = {}
 function M.install(Stream) Stream.debezium = debezium.method end
 
 ---@param node table a new one
-function M.inherit(node)
-   if not node.output then return inference.inherit(node) end
+---@param stream table that it reads
+function M.inherit(node, stream)
+   if not node.output then return inference.inherit(node, stream.job) end
    targets.inherit(node)
 end
 

@@ -106,10 +106,8 @@ end
 ---@param site tidemill.Site
 ---@return boolean?
 local function varies(site)
-   local ins, effect = site.ins, library.effect_of(callee_of(site))
-   if not effect.reads_clock then return effect.is_random end
-   local has_format = (flow.origin(site.frame.list, ins, ins.a) or ins).constant == "date"
-   return #ins.reads <= (has_format and 2 or 1)
+   local effect = library.effect_of(callee_of(site))
+   return effect.is_random or effect.awaits or effects.reads_clock(site)
 end
 
 --- Turn a call of rawget or rawset into the instruction for `t[k]`, so that the same rules hold.

@@ -1,0 +1,154 @@
+--- Decides which ledgers *follow* the clock and the side tables, so that their rows are computed
+--- again (engine/pipeline/stage/changes/reruns.h), and refuses what would go stale.
+local doubts = require "tidemill.api.doubts"
+local editions = require "tidemill.api.editions"
+local inputs = require "tidemill.api.inputs"
+local moments = require "tidemill.api.moments"
+local step_names = require "tidemill.api.step_names"
+local tables = require "tidemill.api.tables"
+
+local M = {}
+
+local READS_CLOCK = "%s: it reads the clock only when a row changes, so its result goes stale. To "
+   .. "follow the clock, write mill.passed(time) or mill.today() in place of mill.now() or "
+   .. 'os.time(). To note when a row has changed, put :stamp("changed_at") before it'
+local KEEPS_VALUES = "%s: when the table %s is edited, rows that have not changed keep its old "
+   .. "values. Give mill.table `corrects = true` to correct them, or `corrects = false` to keep "
+   .. "the value of the moment"
+local FINAL_ROWS = "%s: it cannot follow the clock, because %s. To ask the clock once for each "
+   .. "version, put updates() before it. To follow it, keep the rows under a key of their own: "
+   .. ":updates():map_to_pair(...):latest()"
+local IN_FOLD = "%s: its functions combine several rows, so they cannot follow %s. Put what "
+   .. "depends on that into a map_values before it"
+local MIXED = "%s: it would read the table %s again, whose option is `corrects = false`, when %s "
+   .. 'has the row computed again. Put :stamp("changed_at") between the two'
+
+---@param node table
+---@param format string its first blank is for the node's name
+local function fail(node, format, ...)
+   error(node.line .. ": " .. format:format(step_names.of(node), ...), 0)
+end
+
+--- Whether the rows of a node stay in some result, and do not only become events.
+---@param node table
+---@param readers table of graph.find_readers
+---@return boolean
+local function stays(node, readers)
+   for _, reader in ipairs(readers[node]) do
+      local next_node = reader.node
+      if next_node.output or next_node.reads_changes or next_node.judges_rows then return true end
+      if next_node.changes and stays(next_node, readers) then return true end
+   end
+   return false
+end
+
+---@param node table
+---@param moment tidemill.Moment
+local function check_clock(node, moment)
+   if not moment.reads_clock then return end
+   local text = READS_CLOCK:format(step_names.of(node))
+   doubts.at_start(node, text)
+   editions.refuse("clock_in_rows", text, node)
+end
+
+--- Refuse the clock for rows that can no longer be withdrawn when their time comes.
+---@param node table
+---@param changes table of the rows that its functions get
+local function check_lasting(node, changes)
+   if changes.has_events then
+      fail(node, FINAL_ROWS, "a union has added events to the rows of " .. changes.from)
+   elseif changes.for_ms < math.huge then
+      fail(node, FINAL_ROWS, ("the results of %s become final"):format(changes.from))
+   end
+end
+
+---@param node table
+---@param moment tidemill.Moment
+---@param changes table of the rows that its functions get
+local function check_step(node, moment, changes)
+   check_clock(node, moment)
+   if moment.awaits then check_lasting(node, changes) end
+   for _, t in ipairs(moment.tables) do
+      if t.corrects == nil and not editions.follows("corrected_rows", node) then
+         doubts.at_start(node, KEEPS_VALUES:format(step_names.of(node), t.path))
+      end
+   end
+end
+
+---@param node table a stage that reads changing rows
+---@param changes table
+local function check_reader(node, changes)
+   check_step(node, moments.of_reader(node), changes)
+   local moment = moments.of_folds(node)
+   check_clock(node, moment)
+   if moment.awaits then fail(node, IN_FOLD, "the clock") end
+   for _, t in ipairs(moment.tables) do
+      local text = IN_FOLD:format(step_names.of(node), "the table " .. t.path)
+      if t.corrects then fail(node, IN_FOLD, "the table " .. t.path) end
+      if t.corrects == nil then
+         doubts.at_start(node, text)
+         editions.refuse("corrected_rows", text, node)
+      end
+   end
+end
+
+---@param node table
+---@param readers table
+local function check_node(node, readers)
+   local before = inputs.of(node)[1] or {}
+   if node.changes and stays(node, readers) then
+      check_step(node, moments.of_results(node), node.changes)
+   end
+   if node.reads_changes and before.changes then check_reader(node, before.changes) end
+   if node.judges_rows and (before.changes or before.reads_changes) then
+      check_clock(node, moments.of { node.fn or false, node.other_fns })
+   end
+end
+
+--- Warn of the steps whose results would go stale, or refuse them.
+---@param plan table
+---@param readers table of graph.find_readers
+function M.check(plan, readers)
+   for _, operator in ipairs(plan.operators) do
+      if operator.needed then check_node(operator.node, readers) end
+   end
+end
+
+---@param ledger table
+---@param node table on its way
+---@param moment tidemill.Moment
+local function add_step(ledger, node, moment)
+   ledger.follows_clock = ledger.follows_clock or moment.may_await
+   ledger.follower = ledger.follower or moment.awaits and node or nil
+   for _, t in ipairs(moment.tables) do
+      if tables.corrects(t, node.job) then
+         t.is_followed, ledger.follower = true, ledger.follower or node
+         table.insert(ledger.follows_tables, t.number)
+      elseif t.corrects == false then
+         ledger.kept_table, ledger.keeper = t, node
+      end
+   end
+end
+
+--- Set `follows_clock` and `follows_tables` of a ledger.
+---@param ledger table its first node is its reader
+function M.mark(ledger)
+   ledger.follows_tables = {}
+   for i, node in ipairs(ledger.nodes) do
+      add_step(ledger, node, (i == 1 and moments.of_reader or moments.of_results)(node))
+   end
+   if ledger.follower and ledger.keeper then
+      fail(ledger.keeper, MIXED, ledger.kept_table.path, step_names.label(ledger.follower))
+   end
+end
+
+--- What a ledger follows, for `tidemill explain`.
+---@param ledger table
+---@return string
+function M.show(ledger)
+   local what = { ledger.follows_clock and "the clock" or nil }
+   what[#what + 1] = ledger.follows_tables[1] and "side tables" or nil
+   return what[1] and "; they follow " .. table.concat(what, " and ") or ""
+end
+
+return M
