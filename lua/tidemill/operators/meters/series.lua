@@ -81,7 +81,7 @@ function M.of(meter, name, window)
       name = name, gap_ms = gap_ms, forget_ms = memory_of(meter, gap_ms, most),
       skips = meter.reads == "condition" and meter.fn and not meter.field
          and editions.follows("skipped_states"),
-   }, { __index = meter })
+   }, { __index = meter }) --[[@as tidemill.Series]]
 end
 
 --- Whether the increase during a gap goes to the window of the later reading.
