@@ -160,6 +160,43 @@ local function expects_rows(name, left, right)
    return name ~= "where_not_in" or nil
 end
 
+---@param side table
+---@return string label
+local function producer_of(side) return side.changes and side.changes.from or step_before(side) end
+
+--- The end of the warning about closed windows; %s is the other side.
+---@param node table
+---@param side table
+---@return string
+local function way_from_windows(node, side)
+   if node.by_window then
+      return "because the windows of %s never stop changing. Give those a limit, such as "
+         .. 'correct_for = "1d"'
+   elseif side.windowed then
+      return "and writes them all again when a row of %s changes. Join the records before the "
+         .. 'window; or join its final results, which have no emit = "update", correct_for or '
+         .. "latest()"
+   end
+   return 'for %s to match. To withdraw old ones, put :updates():latest { ttl = "7d" } before the '
+      .. "join"
+end
+
+--- Warn if the results of closed windows stay in the join.
+---@param node table
+---@param name string
+local function doubt_windows(node, name)
+   if node.expires then return end
+   for i, side in ipairs(node.inputs) do
+      local own = side.changes
+      local closes = own and own.for_ms < math.huge or not own and node.by_window
+      if closes and i ~= node.events_side then
+         return inference.note(side.job, "%s: keeps the result of each window of %s for ever, "
+            .. way_from_windows(node, side), name, producer_of(side),
+            producer_of(node.inputs[3 - i]))
+      end
+   end
+end
+
 --- The fields of the node of such a join.
 ---@param name string
 ---@param left table
@@ -190,6 +227,7 @@ function M.node(name, left, right, keeps, spans_batches)
    else
       choose_time(node, name, spans_batches)
    end
+   doubt_windows(node, name)
    inference.need_withdrawals(left)
    inference.need_withdrawals(right)
    return node
