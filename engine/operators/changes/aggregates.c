@@ -34,7 +34,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     int rc = parts_change(p, &g->place, g->key, &g->changes, &g->next, e);
     bool was_given = g->is_given;
     bool has_closed = g->window.end_ms != 0 && (int64_t)g->window.end_ms <= g->times.closed_ms;
-    bool is_changed = group_has_changed(g);
+    bool is_changed = group_has_changed(g) && (p->has_changed || !p->has_settled);
     if (has_closed && p->rows > 0) {
         stage_chunk_reach(g->c, (int64_t)g->window.end_ms);
     }

@@ -136,13 +136,13 @@ int group_view_join(const struct group_view *g, struct buffer *into, struct erro
 /* --- aggregates --- */
 
 /* The values of several buckets need the script's function to be merged. */
-static bool add_fold(struct slice state, struct buffer *into)
+static bool add_fold(const struct part *part, struct buffer *into)
 {
     OWNED_BUFFER values = {.max = into->max};
     struct fold_reader r;
     struct slice value;
     uint32_t count = 0;
-    bool is_sound = fold_reader_open(&r, state);
+    bool is_sound = fold_reader_open(&r, part->state, part->finals);
     for (; is_sound && fold_reader_next(&r, &value); count++) {
         is_sound = state_form_add_value(value, &values);
     }
@@ -169,7 +169,7 @@ static int add_part(const struct group_view *g, struct parts *p, const struct pa
         return add_set(g, part->tag, part->state, add_name, into, e);
     }
     if (kind == PART_FOLD) {
-        return add_fold(part->state, into) ? 0 : state_form_damaged(g->subject, e);
+        return add_fold(part, into) ? 0 : state_form_damaged(g->subject, e);
     }
     bool is_sound = parts_find_result(p, part->tag, &cell);
     struct slice bytes = {cell.ptr, cell.len};

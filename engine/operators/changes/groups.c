@@ -62,6 +62,7 @@ static int add_entry(struct group_queue *q, struct row_change *c, bool is_first,
     struct slice value = hold(q, cell->ptr + 1, cell->len - 1);
     c->has_later = (byte & CHANGE_HAS_LATER) != 0;
     bool renews = c->is_settled && sign == CHANGE_ADDED; /* a cluster may bring several epochs */
+    c->renewals += renews;
     c->is_restated = is_first && sign == CHANGE_REPEATED;
     c->is_event = sign == CHANGE_EVENT;
     c->is_settled = sign == CHANGE_SETTLED || c->is_event;
@@ -270,7 +271,8 @@ static int skip_late(struct group *g, struct error *e)
     int rc = 0;
     for (; rc == 0 && g->changes.at != NULL; rc = step(&g->changes, e)) {
         const struct row_change *c = g->changes.at;
-        counts[c->delta < 0] += !c->has_later && (!has_plain || c->suffix.size == 0);
+        counts[c->delta < 0] +=
+            !c->has_later && (!has_plain || c->suffix.size == 0) && !row_change_only_settles(c);
     }
     return rc == 0 ? group_refuse_late(g, counts[counts[1] > counts[0]],
                                        "late: a row has changed after its window had expired", e)

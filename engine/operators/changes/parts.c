@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/limits.h"
 #include "pipeline/data/aggregate/deviation.h"
 #include "pipeline/data/aggregate/percentile.h"
 #include "pipeline/data/aggregate/sum_bins.h"
@@ -26,7 +27,9 @@ void parts_init(struct parts *p, struct stage_chunk *c)
         .wanted = {wanted, strlen(wanted)},
         .top = {.count = top_count > 0 ? (uint32_t)top_count : 1,
                 .has_ties = settings_flag(s, "has_ties")},
-        .fold = {.c = c, .hash = settings_count_or_zero(s, "fold_hash")},
+        .fold = {.c = c,
+                 .hash = settings_count_or_zero(s, "fold_hash"),
+                 .version = (uint32_t)settings_count_or_zero(s, "fold_version")},
     };
 }
 
@@ -39,6 +42,7 @@ void parts_deinit(struct parts *p)
         buffer_deinit(&p->bytes[i]);
     }
     row_writer_deinit(&p->writer);
+    row_writer_deinit(&p->final_writer);
     fold_deinit(&p->fold);
 }
 
@@ -89,7 +93,7 @@ static struct part *find(const struct parts *p, struct slice tag)
 static struct part *add_part(struct parts *p, struct slice tag, struct slice state)
 {
     p->items = memory_room(p->items, p->count, &p->capacity, sizeof *p->items);
-    p->items[p->count] = (struct part){.tag = tag, .state = state};
+    p->items[p->count] = (struct part){.tag = tag, .state = state, .finals = no_state};
     return &p->items[p->count++];
 }
 
@@ -104,12 +108,17 @@ bool parts_read(struct parts *p, struct slice kept)
     struct reader in = reader_of(kept);
     arena_reset(&p->arena);
     p->count = 0;
+    p->has_settled = p->has_changed = false;
     p->rows = kept.size > 0 ? reader_u64(&in) : 0;
     while (!in.failed && reader_left(&in) > 0) {
         struct slice tag = read_tag(&in);
         struct slice state = reader_string(&in);
         in.failed = in.failed || (subtracts(tag) && state.size < sizeof(uint64_t));
-        add_part(p, tag, state);
+        if (!in.failed && kind_of(tag) == PART_FINALS) {
+            find_or_add(p, slice_after(tag, 1))->finals = state;
+        } else {
+            add_part(p, tag, state);
+        }
     }
     return !in.failed;
 }
@@ -154,6 +163,11 @@ static bool add_number(struct parts *p, struct part *part, const struct mill_cel
 static int take_row(struct parts *p, const struct row_change *c, struct error *e)
 {
     struct slice value = c->delta < 0 ? c->old : c->new;
+    if (row_change_only_settles(c)) {
+        p->has_settled = true;
+        return 0;
+    }
+    p->has_changed = true;
     if (c->delta < 0 && p->rows == 0) {
         return 0; /* its window had expired, and --reset-time has opened it again */
     }
@@ -199,27 +213,50 @@ static struct row_wants wants_of(const struct parts *p, enum part_kind kind)
                                                  .is_counted = kind == PART_DISTINCT};
 }
 
+static int change_row(struct parts *p, struct slice name, const struct row_change *c,
+                      struct error *e)
+{
+    struct row_wants wants = p->writer.wants;
+    if (row_change_is_final(c) && !wants.is_counted && wants.count != UINT32_MAX) {
+        int rc = row_writer_release(&p->writer, name, c, e);
+        return rc == 0 ? row_writer_change(&p->final_writer, name, 1, row_change_final(c), e) : rc;
+    }
+    int64_t delta = c->delta + (wants.is_counted ? c->renewals : 0);
+    return row_change_only_settles(c) ? 0 : row_writer_change(&p->writer, name, delta, c->new, e);
+}
+
+static int change_set(struct parts *p, const struct part *part, const struct row_place *place,
+                      struct change_reader *changes, struct buffer *into[2], struct error *e)
+{
+    struct row_wants wants = wants_of(p, kind_of(part->tag));
+    struct row_wants best = {
+        .count = wants.count, .has_ties = wants.has_ties, .bytes = 1, .drops_others = true};
+    int rc = row_writer_open(&p->writer, place, part->state, wants, e);
+    int opened = row_writer_open(&p->final_writer, &(struct row_place){0}, part->finals, best, e);
+    rc = rc == 0 && (opened != 0 || p->final_writer.others > 0) ? row_set_damaged(e) : rc;
+    for (; rc == 0 && change_reader_is_at(changes, part->tag);
+         rc = rc == 0 ? changes->step(changes, e) : rc) {
+        rc = change_row(p, row_change_name(changes->at, part->tag.size), changes->at, e);
+    }
+    rc = row_writer_close(&p->writer, rc, into[0], e);
+    return row_writer_close(&p->final_writer, rc, into[1], e);
+}
+
 static int run_set(struct parts *p, struct part *part, const struct row_place *group,
                    struct slice key, struct change_reader *changes, struct error *e)
 {
     struct row_place place = row_place_tagged(*group, part->tag);
-    struct buffer *state = scratch(p, 0);
+    struct buffer *into[] = {scratch(p, 0), scratch(p, 1)};
     part->has_run = true;
     int rc = 0;
     if (kind_of(part->tag) == PART_FOLD) {
-        struct fold_group g = {&place, key, part->state, p->rows};
-        rc = fold_change(&p->fold, &g, changes, state, e);
+        struct fold_group g = {&place, key, part->state, part->finals, p->rows};
+        rc = fold_change(&p->fold, &g, changes, into[0], into[1], e);
     } else {
-        rc = row_writer_open(&p->writer, &place, part->state, wants_of(p, kind_of(part->tag)), e);
-        for (; rc == 0 && change_reader_is_at(changes, part->tag);
-             rc = rc == 0 ? changes->step(changes, e) : rc) {
-            const struct row_change *c = changes->at;
-            rc = row_writer_change(&p->writer, row_change_name(c, part->tag.size), c->delta, c->new,
-                                   e);
-        }
-        rc = row_writer_close(&p->writer, rc, state, e);
+        rc = change_set(p, part, &place, changes, into, e);
     }
-    part->state = keep(p, buffer_slice(state));
+    part->state = keep(p, buffer_slice(into[0]));
+    part->finals = keep(p, buffer_slice(into[1]));
     return rc;
 }
 
@@ -244,6 +281,11 @@ static void write_parts(struct parts *p, uint32_t stored_count, struct buffer *k
         if (part->state.size > 0) {
             (void)!buffer_append(kept, part->tag.data, part->tag.size);
             (void)!bytes_add_string(kept, part->state.data, part->state.size);
+        }
+        if (part->finals.size > 0) {
+            (void)!buffer_append_byte(kept, PART_FINALS);
+            (void)!buffer_append(kept, part->tag.data, part->tag.size);
+            (void)!bytes_add_string(kept, part->finals.data, part->finals.size);
         }
     }
 }
@@ -278,33 +320,78 @@ int parts_change(struct parts *p, const struct row_place *place, struct slice ke
 
 /* --- results --- */
 
-static bool read_first(struct slice set, enum part_kind kind, struct mill_cell *cell)
+/* Reads the heads of a part's set and of its finals as one. */
+struct best_rows {
+    struct row_head heads[2];
+    struct row next[2];
+    bool has_next[2];
+    bool is_cut[2]; /* further rows follow the head */
+};
+
+static void best_open(struct best_rows *b, const struct part *part)
 {
-    struct row_head head;
+    const struct slice sets[] = {part == NULL ? no_state : part->state,
+                                 part == NULL ? no_state : part->finals};
+    for (size_t i = 0; i < 2; i++) {
+        b->has_next[i] =
+            row_head_read(sets[i], &b->heads[i]) && row_head_next(&b->heads[i], &b->next[i]);
+    }
+    b->is_cut[0] = b->heads[0].others > 0;
+    b->is_cut[1] = sets[1].size >= LIMIT_STATE_VALUE_BYTES_MAX;
+}
+
+/* Whether the next row may be in neither head. */
+static bool best_is_cut(const struct best_rows *b)
+{
+    return (!b->has_next[0] && b->is_cut[0]) || (!b->has_next[1] && b->is_cut[1]);
+}
+
+static bool best_next(struct best_rows *b, struct row *row)
+{
+    if (best_is_cut(b) || (!b->has_next[0] && !b->has_next[1])) {
+        return false;
+    }
+    /* A row is in both if --reset-time has brought its window again. */
+    int order = b->has_next[0] && b->has_next[1] ? slice_compare(b->next[0].name, b->next[1].name)
+                                                 : b->has_next[1] - b->has_next[0];
+    *row = b->next[order > 0];
+    b->has_next[0] = order <= 0 ? row_head_next(&b->heads[0], &b->next[0]) : b->has_next[0];
+    b->has_next[1] = order >= 0 ? row_head_next(&b->heads[1], &b->next[1]) : b->has_next[1];
+    return true;
+}
+
+static bool best_is_sound(const struct best_rows *b)
+{
+    return !b->heads[0].rows.failed && !b->heads[1].rows.failed;
+}
+
+static bool read_first(const struct part *part, enum part_kind kind, struct mill_cell *cell)
+{
+    struct best_rows best;
     struct row row;
     *cell = (struct mill_cell){.kind = MILL_EMPTY};
-    if (row_head_read(set, &head) && row_head_next(&head, &row)) {
+    best_open(&best, part);
+    if (best_next(&best, &row)) {
         *cell = cell_of_msgpack(row.value);
         if (cell->kind == MILL_STRING && (kind == PART_MIN || kind == PART_MAX)) {
             *cell = cell_bytes(MILL_PACKED, row.value); /* as in data/order.h */
         }
     }
-    return !head.rows.failed;
+    return best_is_sound(&best);
 }
 
-/* A list has its first rows in the head, and as ties those with the score of the last. */
-static bool read_list(struct parts *p, struct slice set, struct row_wants wants,
+/* A list has its first rows in the heads, and as ties those with the score of the last. */
+static bool read_list(struct parts *p, const struct part *part, struct row_wants wants,
                       struct mill_cell *cell)
 {
     struct buffer *values = scratch(p, 0);
     struct buffer *list = scratch(p, 1);
-    struct row_head head;
+    struct best_rows best;
     struct row row;
     struct row last = {no_state, no_state};
     uint32_t count = 0;
     bool is_whole = false;
-    for (bool is_sound = row_head_read(set, &head); is_sound && row_head_next(&head, &row);
-         count++) {
+    for (best_open(&best, part); best_next(&best, &row); count++) {
         bool is_tied = wants.has_ties && row_is_tied(last.name, row.name);
         is_whole = count >= wants.count && !is_tied;
         if (is_whole) {
@@ -313,12 +400,12 @@ static bool read_list(struct parts *p, struct slice set, struct row_wants wants,
         (void)!buffer_append(values, row.value.data, row.value.size);
         last = row;
     }
-    is_whole = is_whole || head.others == 0 || (count == wants.count && !wants.has_ties);
+    is_whole = is_whole || !best_is_cut(&best) || (count == wants.count && !wants.has_ties);
     mill_pack_array(list, count);
     (void)!buffer_append(list, values->data, values->size);
     *cell = is_whole ? cell_bytes(MILL_PACKED, keep(p, buffer_slice(list)))
                      : cell_bad("the list is larger than 16 MiB");
-    return !head.rows.failed;
+    return best_is_sound(&best);
 }
 
 static bool add_extreme(struct parts *p, struct slice tag, enum part_kind kind, struct buffer *into)
@@ -327,7 +414,7 @@ static bool add_extreme(struct parts *p, struct slice tag, enum part_kind kind, 
     struct mill_cell cell;
     own[0] = (char)kind;
     const struct part *part = find(p, (struct slice){own, tag.size});
-    if (part == NULL || !read_first(part->state, kind, &cell) || cell.kind != MILL_NUMBER) {
+    if (!read_first(part, kind, &cell) || cell.kind != MILL_NUMBER) {
         return false;
     }
     mill_change_number(into, "", 0, cell.num + 0.0); /* -0 becomes 0 */
@@ -356,9 +443,9 @@ bool parts_find_result(struct parts *p, struct slice tag, struct mill_cell *cell
     if (kind == PART_COUNT || kind == PART_DISTINCT) {
         *cell = cell_number((double)(kind == PART_COUNT ? count_of(state) : row_set_size(state)));
     } else if (kind == PART_TOP || kind == PART_LIST) {
-        return read_list(p, state, wants_of(p, kind), cell);
+        return read_list(p, part, wants_of(p, kind), cell);
     } else if (!subtracts(tag)) {
-        return read_first(state, kind, cell);
+        return read_first(part, kind, cell);
     } else if (state.size == 0) {
         return true;
     } else if (kind == PART_PERCENTILE) {
@@ -385,7 +472,10 @@ static int add_folded(struct parts *p, struct slice tag, struct error *e)
     const struct part *part = find(p, tag);
     struct fold_reader r;
     struct slice value;
-    if (!fold_reader_open(&r, part == NULL ? no_state : part->state)) {
+    if (part == NULL) {
+        return 0;
+    }
+    if (!fold_reader_open(&r, part->state, part->finals)) {
         return row_set_damaged(e);
     }
     while (fold_reader_next(&r, &value)) {

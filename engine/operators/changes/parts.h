@@ -11,6 +11,10 @@
  * Rows bring their tags, so they are taken back rightly whatever the script computes by then. A
  * part without rows is not kept.
  *
+ * A settled row is *final*, and leaves its set. The part's *finals* keep what such rows can still
+ * add to a result: the best of them, as a set that is only a head, or their folded value. They
+ * follow the part's state, under PART_FINALS and its tag. Lists and `distinct` need all their rows.
+ *
  * @thread the host's worker; parts_read and parts_find_result: any
  */
 #pragma once
@@ -40,12 +44,15 @@ enum part_kind {
     PART_TOP = 't',
     PART_LIST = 'L',
     PART_DISTINCT = 'u',
-    PART_FOLD = 'r' /**< fold.h */
+    PART_FOLD = 'r', /**< fold.h */
+
+    PART_FINALS = 'F' /**< only stored: the tag of their part follows */
 };
 
 struct part {
     struct slice tag;
     struct slice state;
+    struct slice finals;
     int64_t delta;       /**< of the count of a part that subtracts */
     struct bins bins[2]; /**< what the epoch adds, and what it takes away */
     bool has_run;
@@ -60,6 +67,9 @@ struct parts {
     struct arena arena;
     struct buffer bytes[3];
     struct row_writer writer;
+    struct row_writer final_writer;
+    bool has_settled; /**< since parts_read, a change has only made a row final... */
+    bool has_changed; /**< ...or has done more */
     struct fold fold;
 
     struct stage_chunk *c;
@@ -71,7 +81,7 @@ struct parts {
     uint32_t cell_capacity;
 };
 
-/** Read the settings `parts`, `top_count`, `has_ties` and `fold_hash`. */
+/** Read the settings `parts`, `top_count`, `has_ties`, `fold_hash` and `fold_version`. */
 void parts_init(struct parts *p, struct stage_chunk *c);
 void parts_deinit(struct parts *p);
 

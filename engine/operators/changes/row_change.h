@@ -20,7 +20,28 @@ struct row_change {
     bool is_event;    /**< it is settled because it is an event */
     bool has_later;   /**< the row is in a later window too */
     struct carried from; /**< of an event */
+    /** Additions after a settlement, which `delta` takes for the same row. Items without an id may
+     * be of other rows. */
+    uint32_t renewals;
 };
+
+/** Whether a change only tells that a row, which was there, is now final. */
+static inline bool row_change_only_settles(const struct row_change *c)
+{
+    return c->is_settled && c->delta == 0 && c->new.data == NULL && c->renewals == 0;
+}
+
+/** Whether the row is there after a change, and final. */
+static inline bool row_change_is_final(const struct row_change *c)
+{
+    return c->is_settled && c->delta >= 0;
+}
+
+/** The value that a final row keeps. */
+static inline struct slice row_change_final(const struct row_change *c)
+{
+    return c->new.data != NULL ? c->new : c->old;
+}
 
 struct change_reader {
     const struct row_change *at; /**< borrowed until the next step; NULL at the end */

@@ -40,15 +40,24 @@ uint64_t row_set_size(struct slice set)
     return row_head_read(set, &head) ? head.count + head.others : 0;
 }
 
+/* A decimal has a mark where the double of its value has the remainder 0 (data/key.h). */
+static uint16_t remainder_of(struct slice name)
+{
+    uint16_t remainder = (uint16_t)~bytes_get_u16(name.data + KEY_NUMBER_BYTES - sizeof remainder);
+    return remainder == UINT16_MAX ? 0 : remainder;
+}
+
 bool row_is_tied(struct slice name, struct slice other)
 {
     static const char finish[] = {(char)0xFF, (char)0xFE}; /* of an inverted string */
-    size_t size = KEY_NUMBER_BYTES;
     if (name.size > 0 && (uint8_t)name.data[0] == ROW_SCORE_BY_KEY) {
         const char *end = memmem(name.data, name.size, finish, sizeof finish);
-        size = end == NULL ? name.size : (size_t)(end - name.data) + sizeof finish;
+        size_t size = end == NULL ? name.size : (size_t)(end - name.data) + sizeof finish;
+        return other.size >= size && memcmp(name.data, other.data, size) == 0;
     }
-    return name.size >= size && other.size >= size && memcmp(name.data, other.data, size) == 0;
+    return name.size >= KEY_NUMBER_BYTES && other.size >= KEY_NUMBER_BYTES &&
+           memcmp(name.data, other.data, KEY_NUMBER_BYTES - sizeof(uint16_t)) == 0 &&
+           remainder_of(name) == remainder_of(other);
 }
 
 int row_cursor_open(struct row_cursor *c, const struct row_place *place, struct slice set,
@@ -173,8 +182,10 @@ static void place(struct row_writer *w, struct row row)
 {
     if (!has_room(w)) {
         w->fills = false;
-        w->others++;
-        write_entry(w, row.name, row.value);
+        if (!w->wants.drops_others) {
+            w->others++;
+            write_entry(w, row.name, row.value);
+        }
         return;
     }
     if (++w->count == w->wants.count) {
@@ -308,6 +319,13 @@ int row_writer_change(struct row_writer *w, struct slice name, int64_t delta, st
         place(w, (struct row){name, value});
     }
     return 0;
+}
+
+int row_writer_release(struct row_writer *w, struct slice name, const struct row_change *c,
+                       struct error *e)
+{
+    check(row_change_is_final(c) && !w->wants.is_counted);
+    return c->delta > 0 ? 0 : row_writer_change(w, name, -1, (struct slice){NULL, 0}, e);
 }
 
 int row_writer_close(struct row_writer *w, int rc, struct buffer *into, struct error *e)

@@ -80,11 +80,12 @@ void row_cursor_close(struct row_cursor *c);
 
 /** What the head of a set must have. */
 struct row_wants {
-    uint32_t count;  /**< at least 1 */
-    bool has_ties;   /**< also those with the score of the last (row_is_tied), and one more */
-    size_t bytes;    /**< it takes more rows while it is smaller than this; 0: 256 bytes */
-    bool is_counted; /**< a name may be added many times. Its value is the count, a u64 */
-    bool takes_back; /**< while it has room, entries are read and moved into it */
+    uint32_t count;    /**< at least 1 */
+    bool has_ties;     /**< also those with the score of the last (row_is_tied), and one more */
+    size_t bytes;      /**< it takes more rows while it is smaller than this; 0: 256 bytes */
+    bool is_counted;   /**< a name may be added many times. Its value is the count, a u64 */
+    bool drops_others; /**< the set is only a head: rows that it does not want are forgotten */
+    bool takes_back;   /**< while it has room, entries are read and moved into it */
 };
 
 /**
@@ -119,6 +120,9 @@ int row_writer_open(struct row_writer *w, const struct row_place *place, struct 
 /** Names must ascend. @param delta, value  as in struct row_change */
 int row_writer_change(struct row_writer *w, struct slice name, int64_t delta, struct slice value,
                       struct error *e);
+/** Take a final row out of the set, if it was there before this change. */
+int row_writer_release(struct row_writer *w, struct slice name, const struct row_change *c,
+                       struct error *e);
 /** Append the set, unless `rc` is an error. @return rc, or another error */
 int row_writer_close(struct row_writer *w, int rc, struct buffer *into, struct error *e);
 void row_writer_deinit(struct row_writer *w);

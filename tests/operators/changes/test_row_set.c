@@ -7,7 +7,7 @@
 #include "pipeline/state/delta.h"
 #include "testing.h"
 
-enum { NAMES = 200, TIED = 8 }; /* so many names in a row have the same first byte */
+enum { NAMES = 200, TIED = 8, NAME_BYTES = 5 }; /* TIED names in a row have the same score */
 
 struct set_world {
     struct chance chance;
@@ -21,16 +21,17 @@ struct set_world {
     uint64_t values[NAMES]; /* 0: there is no such row */
 };
 
-static struct slice name_of(uint32_t number, char bytes[2])
+static struct slice name_of(uint32_t number, char bytes[NAME_BYTES])
 {
-    bytes[0] = (char)(number / TIED);
-    bytes[1] = (char)(number % TIED);
-    return (struct slice){bytes, 2};
+    const uint8_t name[] = {ROW_SCORE_BY_KEY, (uint8_t)(number / TIED), 0xFF, 0xFE,
+                            (uint8_t)(number % TIED)};
+    memcpy(bytes, name, NAME_BYTES);
+    return (struct slice){bytes, NAME_BYTES};
 }
 
 static void change_row(struct set_world *w, uint32_t number, bool removes)
 {
-    char name[2];
+    char name[NAME_BYTES];
     char value[sizeof(uint64_t)];
     uint64_t old = w->values[number];
     uint64_t new = removes ? 0 : 1 + chance_below(&w->chance, 5);
@@ -70,8 +71,8 @@ static void run_epoch(struct set_world *w, uint32_t end, uint32_t changed, uint3
 
 static void assert_rows_from(struct set_world *w, uint32_t first)
 {
-    char from[2];
-    char name[2];
+    char from[NAME_BYTES];
+    char name[NAME_BYTES];
     struct row_cursor c;
     assert_int_equal(
         row_cursor_open(&c, &w->place, buffer_slice(&w->set), name_of(first, from), NULL), 0);
@@ -97,7 +98,7 @@ static void assert_counts(const struct set_world *w)
         if (w->values[i] > 0) {
             wanted += ++count <= w->wants.count || is_tied;
             tie = count == w->wants.count ? i / TIED : tie;
-            is_tied = w->wants.tie_size > 0 && i / TIED == tie;
+            is_tied = w->wants.has_ties && i / TIED == tie;
         }
     }
     assert_true(row_head_read(buffer_slice(&w->set), &head));
@@ -131,7 +132,7 @@ static void try_a_set(uint64_t seed)
     static const uint32_t percents[] = {1, 10, 50, 90, 100};
     struct set_world w;
     open_world(&w, seed);
-    w.wants = (struct row_wants){.tie_size = seed % 3 == 1, .is_counted = seed % 3 == 2};
+    w.wants = (struct row_wants){.has_ties = seed % 3 == 1, .is_counted = seed % 3 == 2};
     for (uint32_t epoch = 0; epoch < 30; epoch++) {
         w.wants.count = epoch % 10 == 0 ? 1 + chance_below(&w.chance, 30) : w.wants.count;
         w.wants.bytes = (size_t[]){0, 1, KIB}[chance_below(&w.chance, 3)];

@@ -8,6 +8,7 @@ local groups = require "tidemill.api.stages.groups"
 local history = require "tidemill.operators.changes.history"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
+local migration = require "tidemill.api.migration"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local parts = require "tidemill.operators.changes.parts"
@@ -93,16 +94,28 @@ local function outlives_rows(node)
    return may_settle and not traced.follows_input(node) or nil
 end
 
+--- Whether a node is to be told of rows that become final. A window that only regroups those of its
+--- input expires with them.
+---@param node table
+---@return true?
+local function drops_final_rows(node)
+   local outlasts = node.window.is_endless or not traced.follows_input(node)
+   return outlasts and not node.merges_windows and parts.drop_final_rows(node) or nil
+end
+
 ---@param node table
 ---@return table
 function M.describe(node)
    local window, acc = node.window, node.acc or {}
    local has_windows = not window.is_endless and not node.merges_windows
    local waits = has_windows and window.emit ~= "update"
+   node.wants_settled = drops_final_rows(node) -- later steps have asked for times by now
    return {
       has_state = true, hashed = folds(node) and { fold_hash = { node.fn or acc.add, acc.init } },
       settings = {
          parts = parts.tags(node), top_count = node.n, has_ties = node.ties,
+         drops_final_rows = node.wants_settled,
+         fold_version = node.version,
          expires = has_windows, waits = waits, has_deadlines = node.merges_windows,
          closes = waits or has_windows and not window.correct_for,
          outlives_rows = outlives_rows(node), may_begin_late = node.merges_windows or nil,
@@ -165,20 +178,45 @@ local function write_result(w, node)
    end
 end
 
---- Fold the rows of a bucket (engine/operators/changes/fold.h).
+--- Make the function that brings the folded value of final rows into the script's form.
+---@param node table
+---@return table made
+local function make_renew(_, node)
+   local function renew(old, k, version)
+      local migrate = node[version < node.version and "migrate" or "migrate_back"]
+      local reach = migration.reach_of(migrate)
+      if reach == "none" or reach == "next" and math.abs(version - node.version) > 1 then
+         error(("the closed windows have a state of version %d; give a migrate that takes the "
+            .. "version as its third argument"):format(version), 0)
+      end
+      local new = migrate(old, k, version)
+      if new == nil then error("returned nothing", 0) end
+      return new
+   end
+   return { renew = renew }
+end
+
+--- Fold the rows of a bucket, or final rows (engine/operators/changes/fold.h).
 ---@param w table
 ---@param node table
 local function write_bucket(w, node)
    if not folds(node) then return end
    w:enter(node)
    if node.acc then
-      w:add("local v = %s(k)", w:constant("init" .. node.id, node.acc.init))
-      w:add("for p = g.first, g.first + g.count - 1 do")
+      w:add("local v, from = nil, g.first")
+      w:add("if g.left ~= 0 then v, from = value_of(cells[from]), from + 1")
+      w:add("else v = %s(k) end", w:constant("init" .. node.id, node.acc.init))
+   else
+      groups.read_value(w)
+   end
+   w:add("if g.left ~= 0 and g.left ~= %d then v = %s(v, k, g.left) end", node.version,
+      w:made("renew" .. node.id, node, make_renew, "renew"))
+   if node.acc then
+      w:add("for p = from, g.first + g.count - 1 do")
       w:add(groups.note_state(w, "v"))
       w:add("local b = %s(v, value_of(cells[p]), k)", w:constant("fold" .. node.id, node.acc.add))
       w:add("if b ~= nil then v = b end end")
    else
-      groups.read_value(w)
       groups.fold_by_function(w, node)
    end
    w:add("if v == nil then v = %s end %s(g, v)", w:upvalue("null", { kind = "runtime" }),

@@ -93,6 +93,17 @@ function M.use_time(node)
    return false
 end
 
+--- Whether a node keeps rows that it can drop or fold once they are final.
+---@param node table
+---@return boolean
+function M.drop_final_rows(node)
+   for _, part in ipairs(M.of(node)) do
+      local kind = KINDS[part.kind]
+      if kind.items and kind.letter ~= "L" and kind.letter ~= "u" then return true end
+   end
+   return node.keeps_time and node.window.is_endless or false
+end
+
 ---@param letter string
 ---@param part table
 ---@return string
