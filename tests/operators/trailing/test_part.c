@@ -62,7 +62,8 @@ static uint32_t plain_result(const struct part_world *w, const struct trail_step
 
 static void add_part_number(struct part_world *w, uint64_t time_ms)
 {
-    struct trail_step step = {time_ms > TRAIL_SIZE_MS ? time_ms - TRAIL_SIZE_MS : 0, time_ms, 1};
+    struct trail_step step = {time_ms > TRAIL_SIZE_MS ? time_ms - TRAIL_SIZE_MS : 0, time_ms, 1,
+                              false};
     OWNED_BUFFER value = {.max = KIB};
     if (w->part.kind == TRAIL_DISTINCT) {
         mill_pack_string(&value, (const char *)&w->numbers[time_ms], sizeof *w->numbers);
@@ -93,7 +94,7 @@ static void run_part(enum trail_kind kind, struct chance *chance)
             begin_part_epoch(&w);
         }
     }
-    struct trail_step later = {TRAIL_TIMES, TRAIL_TIMES + TRAIL_SIZE_MS, 1};
+    struct trail_step later = {TRAIL_TIMES, TRAIL_TIMES + TRAIL_SIZE_MS, 1, false};
     assert_int_equal(trail_part_move(&w.part, &w.store, &later, NULL), 0);
     end_part_epoch(&w);
     assert_true(had_entries);
@@ -118,7 +119,7 @@ static void a_part_that_is_cut_is_damage(void **unused)
 {
     (void)unused;
     struct trail_part part = {.kind = TRAIL_FIRST};
-    struct trail_step step = {0, 5, 1};
+    struct trail_step step = {0, 5, 1, false};
     OWNED_BUFFER bytes = {.max = KIB};
     trail_part_clear(&part);
     assert_int_equal(trail_part_add(&part, NULL, &step, (struct slice){"\x07", 1}, NULL), 0);
