@@ -282,8 +282,9 @@ static int run_whole(struct host *h, uint32_t segment, uint32_t from, uint32_t t
     uint32_t outer = h->position.segment; /* the segment whose tee is being flushed, if any */
     h->position.segment = segment;
     int rc = run_loop(h, segment, e);
-    if (rc == 0 && s->terminal == TERMINAL_TEE) {
-        rc = flush_tee(h, s->to, e);
+    if (s->terminal == TERMINAL_TEE) {
+        rc = rc == 0 ? flush_tee(h, s->to, e) : rc;
+        h->tees[s->to].count = 0; /* after a failure, the worker may still run another chunk */
     }
     h->position.segment = outer;
     return rc;
