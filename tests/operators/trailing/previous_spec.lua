@@ -26,3 +26,11 @@ it("a rebuild reaches back to the start of the earlier window", function()
    local stages = half.plan(HOURS .. ":with_previous('1d'):print()").stages
    assert.equal(25 * 3600000, previous.describe(stages[2].node).settings.memory_ms)
 end)
+
+it("a cluster refuses final results that may overtake each other", function()
+   local JOINED = "job.cluster = {} " .. HOURS
+      .. ":join(values:key_by('id'):latest(), { %s as = 'm' }):with_previous():print()"
+   assert.matches("in a cluster, join at .* overtake each other",
+      half.plan_refusal(JOINED:format("on = 'n',")))
+   assert.truthy(half.last_node(JOINED:format("")))
+end)

@@ -158,7 +158,7 @@ function M.make(linker, node)
    local maker = linker.plan.operators[of.id].node
    local stage = linker.plan.stage_of[maker]
    local calendar = ffi.cast("struct calendar *", linker.host.calendars[stage])
-   local zone_of = type(of.place) == "function" and of.place or nil
+   local zone_of = type(of.place) == "function" and of.place or nil ---@type any
    local known, count, none = {}, 0, {}
 
    local function learn(name, first, last)
@@ -171,7 +171,7 @@ function M.make(linker, node)
    end
 
    local function later(k, first, last)
-      local name = of.place or "UTC"
+      local name = of.place or "UTC" ---@type any
       if zone_of then name = window_zones.ask(zone_of, k) end
       if not name then return none end
       return known[name] and known[name][first] or learn(name, first, last)

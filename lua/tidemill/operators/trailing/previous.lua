@@ -48,7 +48,7 @@ local function check_windows(input)
          .. 'w.start_ms }):over { rows = 2 }:previous("value")%s',
          input.changes and ", and remove correct_for" or "")
    end
-   return window
+   return assert(window)
 end
 
 --- Whether a step of the script may give several results the same key and window.
@@ -68,7 +68,7 @@ local function check_way(node)
       fail("after %s, several results may have the same key and window. %s", label_of(node),
          REGROUP)
    end
-   local leaves_instance = node.asks_server or (operators.of(node) or {}).moves
+   local leaves_instance = node.asks_server or node.fn and (operators.of(node) or {}).moves
    if leaves_instance and not node.changes and rawget(node.job, "cluster") then
       fail("in a cluster, %s may let a key's results overtake each other. %s", label_of(node),
          REGROUP)

@@ -31,9 +31,9 @@ local function write_summand(list, v)
 end
 
 ---@type tidemill.TrailingWriter
-local function write_extreme(list, v)
+local function write_extreme(list, v, key)
    if type(v) ~= "number" or v ~= v then v = to_ordered(v) end
-   if type(v) ~= "string" and type(v) ~= "table" then return write_summand(list, v) end
+   if type(v) ~= "string" and type(v) ~= "table" then return write_summand(list, v, key) end
    pack(list, v)
 end
 
