@@ -99,6 +99,8 @@ GROUPS = {
         "inner": 'left:join(right, { within = "2s" })',
         "outer": 'left:left_outer_join(right, { within = "3s" })',
         "latest": 'left:join_latest(right)',
+        "ranged": 'left:full_outer_join(right, { within = { "1s", "3s" } })',
+        "as_of": 'left:join_latest(right:map_keys("u"):latest { ttl = "40s" }:map_keys("k"))',
     },
     "changes": {
         "rows": 'keyed:latest { ttl = "40s" }',

@@ -256,6 +256,28 @@ def join_latest(s, r):
                      order=random_jobs.order_by_key(left), **SHUFFLED)
 
 
+def join_table(s, r):
+    left, right = few_keys(s, r), few_keys(another(s, r), r)
+    if r.random() < 0.5:
+        left, right = right, left
+    if right.order == "none":
+        right = right.then("map_values(function() return 1 end)",
+                           lambda *i: model.MapValues(*i, f=lambda row: 1))
+    ttl, moves = r.choice([math.inf, math.inf, 3, 10]), r.random() < 0.5
+
+    def key_of(row):
+        x = math.floor(num(row.value))
+        return None if x % 5 in (0, 2) else x % 3 if moves else row.key
+
+    table = ("OTHER:map_to_pair(function(k, v) return k, floor(num(v)) % 5 == 0 and mill.null or { v } end)"
+             + (":latest()" if ttl == math.inf else f':latest {{ ttl = "{ttl}ms" }}')
+             + ":map_values(function(v) return v[1] end)"
+             + ":filter(function(_, v) return floor(num(v)) % 5 ~= 2 end)"
+             + ":map_keys(function(_, v) return floor(num(v)) % 3 end)" * moves)
+    return left.then(f"join_latest({table})", lambda *i: law_model.JoinTable(*i, key_of=key_of, ttl=ttl),
+                     right, kind="pairs", number=False, order=random_jobs.order_by_key(left), **SHUFFLED)
+
+
 def lua_value(value):
     if isinstance(value, list):
         return "{ " + ", ".join(map(lua_value, value)) + " }"
@@ -417,7 +439,7 @@ WINDOWS = ("tumbling", "sliding", "session")
 # These use time, and keep it.
 USERS = [*map(window, WINDOWS), join("join"), join("left_outer_join", "left"),
          join("right_outer_join", "right"), join("full_outer_join", "left", "right"), join_until,
-         join_latest, map_with_state, in_time_order, drop_duplicates, match, meters]
+         join_latest, join_table, map_with_state, in_time_order, drop_duplicates, match, meters]
 if (pathlib.Path(__file__).parents[2] / "lua/tidemill/operators/alerts").exists():
     USERS.append(alert)
 # These use it, and only an output follows them.

@@ -85,6 +85,19 @@ class JoinLatest(Operator):
         return out
 
 
+class JoinTable(Operator):
+    """`key_of` gives the key of a right row in the join, or None if it is deleted or filtered out."""
+
+    def step(self, _, left, right):
+        out = []
+        for a in left:
+            current = {b.key: b for b in right if b.time <= a.time}.values()
+            met = [b for b in current if self.key_of(b) == a.key and a.time - b.time <= self.ttl]
+            newest = [{"right": b.value} for b in sorted(met, key=lambda b: (b.time, b.key))][-1:]
+            out.append(Row(a.key, dict(*newest, left=a.value), time=a.time))
+        return out
+
+
 class InTimeOrder(Operator):
     def step(self, _, rows):
         return [row._replace(window=None) for row in rows]

@@ -36,6 +36,7 @@ local function drop_second(pair) pair.second = pair.second:match("^%l+") end
 --- unless it gives false.
 local ADVICE = {
    { "[Pp]ut updates%(%) before", add(":updates()") },
+   { "Join the events that these rows are made of", change("first", ".*", "amounts") },
    { "ttl has no effect%. Remove it", change("second", 'ttl = %b""', "") },
    { "latest%(%) makes changing rows", add(":latest()") },
    { "straight after the table", function(pair)

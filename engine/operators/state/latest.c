@@ -1,5 +1,7 @@
 #include "operators/state/latest.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,6 +22,7 @@
 #define ENTRY_BYTES_MAX (LIMIT_RECORD_BYTES_MAX + KIB)
 #define KEPT_BYTES_MAX  (LIMIT_STATE_VALUE_BYTES_MAX - 16) /* the rest is for the lists' headers */
 #define SORTED_MAX      (8 * MIB)                          /* in memory; more goes to disk */
+#define AGAIN_MS        60000 /* until a null that only the clock has passed is looked at again */
 /* A bit of a position's partition: sorts a left after the rights of its time. */
 #define IS_LEFT ((uint64_t)1 << 63)
 
@@ -37,6 +40,7 @@ void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_
         .chunk = chunk,
         .due_ms = rules->due_ms > 0 ? rules->due_ms - 1 : 0,
         .oldest_ms = earned_ms > rules->earliest_ms ? earned_ms : rules->earliest_ms,
+        .reads_table = settings_flag(&chunk->stage->settings, "reads_table"),
         .bytes_max = failpoint_limit("TIDEMILL_TEST_JOIN_BYTES", KEPT_BYTES_MAX),
         .newest.max = ENTRY_BYTES_MAX,
         .waiting.max = KEPT_BYTES_MAX,
@@ -140,6 +144,15 @@ static struct entry write_entry(struct buffer *into, const struct call_record *r
     mill_pack_boolean(into, is_text);
     check(!into->failed);
     return (struct entry){r->time_ms, r->value, buffer_slice(into), p};
+}
+
+void mill_latest_place(struct mill_shuffle *s, uint32_t origin, char hex[LATEST_PLACE_BYTES + 1])
+{
+    struct shuffle_entry found = {0};
+    shuffle_locate(s, origin, &found);
+    const struct input_position *p = &found.position;
+    snprintf(hex, LATEST_PLACE_BYTES + 1, "%016" PRIx64 "%016" PRIx64 "%016" PRIx64, p->partition,
+             p->block, p->offset);
 }
 
 /* --- groups --- */
@@ -413,27 +426,49 @@ static uint32_t count_until(const struct latest *l, uint64_t time_ms)
     return SEARCH_COUNT(i, l->right_count, l->rights[i].time_ms <= time_ms);
 }
 
-/* Returns the value of right `number`, from 1. For 0: that of l->newest, which may be empty. */
-static struct mill_cell read_right(const struct latest *l, uint32_t number)
-{
-    size_t from = number > 0 ? l->rights[number - 1].at : 0;
-    return read_entry(buffer_slice(number > 0 ? &l->right_bytes : &l->newest), &from).value;
-}
-
 /* The right of the last pair. The next left often has the same. */
 struct partner {
     uint32_t number; /* as for read_right; UINT32_MAX: none was read */
     struct mill_cell value;
+    uint64_t last_ms; /* a later left has no partner */
 };
+
+/* Take the row out of a version of a table. */
+static void open_version(struct partner *p)
+{
+    static const char expiring[] = "\x93\xa4\0ttl";
+    struct slice bytes = cell_slice(&p->value);
+    size_t at = sizeof expiring - 1;
+    if (slice_equal(bytes, MSGPACK_NIL_VALUE)) {
+        p->value = (struct mill_cell){.kind = MILL_EMPTY};
+    } else if (bytes.size > at && memcmp(bytes.data, expiring, at) == 0) {
+        struct mill_cell time = cell_of_msgpack(msgpack_next(bytes, &at));
+        p->last_ms = is_time(&time) ? (uint64_t)time.num : UINT64_MAX;
+        p->value = cell_of_msgpack(msgpack_next(bytes, &at));
+    }
+}
+
+/* Returns right `number`, from 1. For 0: l->newest, which may be empty. */
+static struct partner read_right(const struct latest *l, uint32_t number)
+{
+    size_t from = number > 0 ? l->rights[number - 1].at : 0;
+    struct entry right = read_entry(buffer_slice(number > 0 ? &l->right_bytes : &l->newest), &from);
+    struct partner p = {number, right.value, UINT64_MAX};
+    if (l->reads_table && p.value.kind == MILL_PACKED) {
+        open_version(&p);
+    }
+    return p;
+}
 
 static int give_pair(struct latest *l, struct slice key, const struct entry *left,
                      struct partner *right, struct error *e)
 {
+    static const struct mill_cell none = {.kind = MILL_EMPTY};
     uint32_t number = count_until(l, left->time_ms);
     if (number != right->number) {
-        *right = (struct partner){number, read_right(l, number)};
+        *right = read_right(l, number);
     }
-    return add_group(l, key, left, &right->value, e);
+    return add_group(l, key, left, left->time_ms <= right->last_ms ? &right->value : &none, e);
 }
 
 static int give(struct latest *l, struct slice key, struct slice entry, struct partner *right,
@@ -535,7 +570,7 @@ static int give_large(struct latest *l, struct slice key, struct error *e)
 static struct mill_cell write_state(struct latest *l, uint32_t first)
 {
     bool has_items = l->item_ms[0] > 0 || l->item_ms[1] > 0;
-    if (!has_items && l->waiting_count == 0 && l->right_count == 0) {
+    if (!has_items && l->waiting_count == 0 && l->right_count == first) {
         return (struct mill_cell){.kind = MILL_EMPTY};
     }
     struct buffer *b = &l->scratch;
@@ -567,6 +602,25 @@ static int add_records(struct latest *l, const struct call_key *k,
     return rc;
 }
 
+/* Count the rights that no left needs any more. If the last one is a null that is not passed yet,
+ * have the key come again for it. */
+static uint32_t count_needless(struct latest *l)
+{
+    /* Without input, and at the end of the input, the watermark moves only as far as given_ms. */
+    uint32_t passed = count_until(l, max_u64(l->given_ms, l->oldest_ms));
+    bool ends_with_null = l->reads_table && l->right_count > 0 &&
+                          read_right(l, l->right_count).value.kind == MILL_EMPTY;
+    if (ends_with_null && passed == l->right_count) {
+        return passed;
+    }
+    if (ends_with_null && l->next_ms == 0) {
+        uint64_t time_ms = l->rights[l->right_count - 1].time_ms;
+        bool is_by_clock = time_ms < l->due_ms && l->chunk->task->watermark_ms != WATERMARK_END;
+        l->next_ms = is_by_clock ? l->due_ms + AGAIN_MS : time_ms + 1;
+    }
+    return passed > 0 ? passed - 1 : 0;
+}
+
 static int close_key(struct latest *l, struct call_key *k, const struct call_record *records,
                      struct error *e)
 {
@@ -577,12 +631,11 @@ static int close_key(struct latest *l, struct call_key *k, const struct call_rec
     int rc = is_large ? add_records(l, k, records, true, e) : give_due(l, k, records, e);
     rc = rc == 0 && l->is_paged ? page(l, k->key, e) : rc;
     rc = rc == 0 && is_large ? give_large(l, k->key, e) : rc;
-    /* Without input, and at the end of the input, the watermark moves only as far as given_ms. */
-    uint32_t passed = count_until(l, max_u64(l->given_ms, l->oldest_ms));
+    uint32_t needless = count_needless(l);
     l->reached_ms = max_u64(l->reached_ms, l->given_ms);
     l->is_open = false;
-    k->state = write_state(l, passed > 0 ? passed - 1 : 0);
-    k->has_new_state = l->is_changed || passed > 1;
+    k->state = write_state(l, needless);
+    k->has_new_state = l->is_changed || needless > 0;
     k->has_new_timers = l->next_ms != k->times.deadline_ms;
     k->times = (struct key_times){.deadline_ms = l->next_ms, .kind = DEADLINE_OF_TIMER};
     k->earliest_ms = l->next_ms;

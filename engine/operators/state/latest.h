@@ -20,6 +20,9 @@
  * A large key is *paged* if even the records that wait do not fit. They are then items
  * (latest_items.h), until none is left. Its state has only the newest right that was passed.
  *
+ * If the rights are the versions of a table, a null ends a row. It is no partner, and once it is
+ * passed, the key needs no right. A row with a ttl is the list ["\0ttl", its last time, the row].
+ *
  * Left records are not held as in the order of time (held.h), because pairs would then come by
  * time, and not in the order of arrival.
  *
@@ -46,6 +49,7 @@ struct latest {
     uint64_t oldest_ms;  /**< no future left record is before this time */
     uint64_t reached_ms; /**< the least watermark at which the pairs so far are due; or 0 */
 
+    bool reads_table;
     size_t bytes_max;    /**< of a state; tests lower it */
     uint64_t item_count; /**< that the epoch has written */
 
@@ -78,6 +82,13 @@ void latest_init(struct latest *l, struct stage_chunk *chunk, const struct call_
 void latest_deinit(struct latest *l);
 /** Warn if the sides cannot match: pipeline/stage/join_watch.h. */
 void latest_watch(const struct stage_chunk *chunk);
+
+#define LATEST_PLACE_BYTES (2 * POSITION_BYTES)
+
+/** Write the position of a record of the running loop as hexadecimal digits, and a NUL. The texts
+ *  sort as the positions do. @param s  the shuffle at which the loop ends */
+__attribute__((visibility("default"))) void
+mill_latest_place(struct mill_shuffle *s, uint32_t origin, char hex[LATEST_PLACE_BYTES + 1]);
 
 /**
  * Take a key's records. If the key is complete, add its pairs to the chunk, which runs when it is

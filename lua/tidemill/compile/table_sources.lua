@@ -16,8 +16,8 @@ local M = {}
 ---@return table[] nodes
 local function tables_of(side)
    local found = {}
-   for _, node in ipairs(inputs.find(side, "changes")) do
-      local is_producer = node.stage and not (node.windowed or node.reads_changes)
+   for _, node in ipairs((inputs.up_to(side))) do
+      local is_producer = node.changes and node.stage and not (node.windowed or node.reads_changes)
       if node.is_table or is_producer then found[#found + 1] = node end
    end
    return found

@@ -34,7 +34,7 @@ it("what cannot take a row back is refused, with the way on", function()
    for _, call in ipairs {
       "reduce_by_key(f)", "count()", "group_by_key()", "top(1, f)", "map_with_state(f)",
       "update_state_by_key(f)", "transform(f)", "window('2s')", "map(f):drop_duplicates(f)",
-      "map(f):count_by_value()", "join(closed(), { within = '1m' })", "join_latest(closed())",
+      "map(f):count_by_value()", "join(closed(), { within = '1m' })",
    } do
       changing.is_refused("counts():" .. call, "tumbling_count at .* rows that change.*updates%(%)")
       changing.is_refused("rows():" .. call, "latest at .* rows that change.*updates%(%)")

@@ -18,6 +18,7 @@ struct pg_table {
     const char *wanted;    /**< the option `columns`: each name between line ends; NULL: all */
     uint64_t times;        /**< a hash of its event times in the script */
     bool is_awaited;       /**< events are joined with its rows */
+    bool is_stamped;       /**< its lines say when they happened */
     bool may_lose_columns; /**< that the script reads */
 
     /* Set by pg_table_read. */

@@ -41,8 +41,10 @@ struct pg_table pg_table_of(const struct settings *settings, uint32_t index)
     OWNED char *wanted = text_format("columns.%u", index + 1);
     OWNED char *times = text_format("times.%s", settings_text(settings, name));
     OWNED char *awaited = text_format("awaited.%s", settings_text(settings, name));
+    OWNED char *stamped = text_format("stamped.%s", settings_text(settings, name));
     return (struct pg_table){.times = settings_count_or_zero(settings, times),
                              .is_awaited = settings_flag(settings, awaited),
+                             .is_stamped = settings_flag(settings, stamped),
                              .name = settings_text(settings, name),
                              .wanted = settings_text(settings, wanted)};
 }
@@ -53,6 +55,7 @@ void pg_table_deinit(struct pg_table *t)
     pg_layout_clear(&t->layout);
     *t = (struct pg_table){.name = t->name,
                            .is_awaited = t->is_awaited,
+                           .is_stamped = t->is_stamped,
                            .wanted = t->wanted,
                            .times = t->times,
                            .may_lose_columns = t->may_lose_columns};

@@ -78,6 +78,10 @@ static void begin_line(struct pg_writer *w, const struct pg_heading *h, const ch
     json_add_text(&w->lines, op);
     ADD(&w->lines, "\",\"gen\":");
     mill_json_uint64(&w->lines, h->generation);
+    if (h->at_ms > 0) {
+        ADD(&w->lines, ",\"at\":");
+        mill_json_uint64(&w->lines, h->at_ms);
+    }
 }
 
 void pg_write_bound(struct pg_writer *w, const struct pg_heading *h, const char *op)
@@ -238,6 +242,15 @@ static inline struct slice pass_member(struct mill_cursor *c, const char *label)
     return (struct slice){value, (size_t)(c->at - value)};
 }
 
+static inline uint64_t pass_digits(struct mill_cursor *c)
+{
+    uint64_t number = 0;
+    for (; c->at < c->end && *c->at >= '0' && *c->at <= '9'; c->at++) {
+        number = number * 10 + (uint64_t)(*c->at - '0');
+    }
+    return number;
+}
+
 static bool read_key(struct mill_cursor *c, struct buffer *key, struct buffer *scratch)
 {
     struct mill_cursor part;
@@ -268,9 +281,8 @@ const char *pg_read_line(struct slice text, struct pg_line *line, struct buffer 
         return NOT_A_CHANGE;
     }
     *line = (struct pg_line){.op = (enum pg_op)op.data[1]};
-    for (; c.at < c.end && *c.at >= '0' && *c.at <= '9'; c.at++) {
-        line->generation = line->generation * 10 + (uint64_t)(*c.at - '0');
-    }
+    line->generation = pass_digits(&c);
+    line->at_ms = pass(&c, ",\"at\":") ? pass_digits(&c) : 0;
     if (line->op == PG_OP_BEGIN || line->op == PG_OP_END) {
         return NULL;
     }

@@ -10,6 +10,9 @@
  *     end      it is complete: rows of earlier generations go. TRUNCATE is an empty snapshot
  *     refuse   a dead letter for a row that cannot be a record. A delete comes before it
  *
+ * If join_latest reads the table, `"at":1714564800000` follows `gen`: the time of the commit, or of
+ * the snapshot's beginning.
+ *
  * Stored in data directories. Pure. @thread any
  */
 #pragma once
@@ -66,6 +69,7 @@ struct pg_heading {
     const char *table;
     uint64_t generation;
     const struct pg_layout *layout;
+    uint64_t at_ms; /**< 0: lines do not have it */
 };
 
 void pg_writer_init(struct pg_writer *w);
@@ -85,6 +89,7 @@ bool pg_complete_update(const struct pg_layout *l, const struct pg_tuple *old,
 struct pg_line {
     enum pg_op op;
     uint64_t generation;
+    uint64_t at_ms;         /**< or 0 */
     struct slice unchanged; /**< a JSON array; or empty */
     struct slice row;       /**< likewise an object */
 };

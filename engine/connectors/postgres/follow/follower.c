@@ -170,7 +170,12 @@ int pg_follower_read_slot(struct pg_follower *f, struct pg_slot *slot, struct er
 struct pg_heading pg_follower_heading(const struct pg_follower *f, uint32_t table,
                                       const struct pg_layout *layout)
 {
-    return (struct pg_heading){f->tables[table].name, f->position.tables[table].generation, layout};
+    const struct pg_transaction *last = &f->position.last;
+    int64_t at_ms = !f->tables[table].is_stamped ? 0
+                    : last->is_open              ? pg_time_ms(last->time)
+                                                 : clock_now_ms(&clock_machine);
+    return (struct pg_heading){f->tables[table].name, f->position.tables[table].generation, layout,
+                               (uint64_t)at_ms};
 }
 
 /* The clock keeps generations apart when a state outlives its source, as under a new slot name. */

@@ -5,6 +5,11 @@
 #define DATA_HEAD_BYTES 24                    /* two LSNs and a time */
 #define YEAR_2000_MS    INT64_C(946684800000) /* PostgreSQL counts time from there */
 
+int64_t pg_time_ms(uint64_t time)
+{
+    return (int64_t)time / 1000 + YEAR_2000_MS;
+}
+
 uint64_t pg_lsn_of(const char *text)
 {
     char *slash = NULL;

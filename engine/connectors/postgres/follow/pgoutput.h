@@ -79,6 +79,9 @@ struct pg_described pg_read_column(struct reader *list);
  *  @return false: it is not such a row */
 bool pg_read_copied(char *bytes, size_t size, struct pg_tuple *row);
 
+/** Convert a time of the server, such as that of a commit, to ms since 1970. */
+int64_t pg_time_ms(uint64_t time);
+
 #define PG_STATUS_BYTES 34
 /** Write what a client answers. @param confirmed  the server may forget up to here; 0: no news */
 void pg_write_status(char into[PG_STATUS_BYTES], uint64_t received, uint64_t confirmed,

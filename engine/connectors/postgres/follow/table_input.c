@@ -15,10 +15,10 @@
 static void add_entry_value(struct buffer *into, const struct pg_line *line, double time_ms)
 {
     bool is_time = time_ms >= 0;
-    uint64_t number = is_time ? (uint64_t)time_ms : line->generation;
+    const uint64_t numbers[] = {is_time ? (uint64_t)time_ms : line->generation, line->at_ms};
     (void)!buffer_append_byte(into, CHANGE_EVENT);
     (void)!buffer_append_byte(into, is_time ? PG_ENTRY_TIME : (uint8_t)line->op);
-    varint_add(into, &number, 1);
+    varint_add(into, numbers, 2);
     change_add_string(into, line->unchanged);
     (void)!buffer_append(into, line->row.data, line->row.size);
 }

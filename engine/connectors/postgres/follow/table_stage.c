@@ -4,9 +4,15 @@
  */
 #include "connectors/postgres/follow/table_stage.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/min_max.h"
+#include "base/search.h"
 #include "connectors/postgres/follow/change_line.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/cell.h"
+#include "pipeline/data/msgpack_short.h"
 #include "pipeline/data/varint.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/state_form.h"
@@ -19,12 +25,27 @@ struct stored_row {
     struct slice text;
 };
 
+struct generation_end {
+    uint64_t generation;
+    uint64_t at_ms;
+};
+
 struct table_run {
     bool needs_time;
+    bool gives_versions;
     uint64_t begun; /* the last generation that begins in this epoch; or 0 */
     uint64_t ended; /* likewise */
     struct buffer text;
     struct buffer merged;
+
+    /* With gives_versions. */
+    struct generation_end *ends; /* of this epoch, ascending */
+    uint32_t end_count;
+    uint32_t end_capacity;
+    uint64_t version_count;
+    uint64_t at_ms;      /* of the row's last line */
+    uint64_t given_time; /* of its last version, as in a stored row; 0: that was a delete */
+    struct buffer given; /* the text of that version */
 };
 
 static bool read_row(struct slice kept, struct stored_row *row)
@@ -50,6 +71,7 @@ static struct pg_line read_entry(struct slice value)
     struct reader in = reader_of(value);
     struct pg_line line = {.op = (enum pg_op)reader_u8(&in)};
     line.generation = varint_read(&in);
+    line.at_ms = varint_read(&in);
     line.unchanged = change_read_string(&in);
     line.row = reader_bytes(&in, reader_left(&in));
     return line;
@@ -118,6 +140,69 @@ static bool is_of_version(struct table_run *t, const struct stored_row *row,
     return slice_equal(buffer_slice(&t->merged), row->text);
 }
 
+static uint64_t count_given(const struct table_run *t, const struct stored_row *row)
+{
+    return t->needs_time && row->time == 0 ? 0 : row->copies;
+}
+
+/* Give a version if the lines so far have changed the row. The row gets that version's time. */
+static int give_version(struct table_run *t, struct group *g, struct stored_row *row,
+                        struct error *e)
+{
+    bool is_there = count_given(t, row) > 0;
+    if (is_there == (t->given_time > 0) &&
+        (!is_there || slice_equal(row->text, buffer_slice(&t->given)))) {
+        row->time = t->given_time;
+        return 0;
+    }
+    uint64_t time =
+        is_there && row->time > t->given_time ? row->time : max_u64(t->at_ms + 1, t->given_time);
+    row->time = t->given_time = is_there ? time : 0;
+    buffer_clear(&t->given);
+    (void)!buffer_append(&t->given, row->text.data, row->text.size);
+    char rank[3 * 2 * sizeof(uint64_t) + 1]; /* with the clock, it still grows after an import */
+    snprintf(rank, sizeof rank, "%012" PRIx64 "%010" PRIx64 "%010" PRIx64,
+             (uint64_t)g->c->task->clock_ms, g->c->h->epoch.number, t->version_count++);
+    struct mill_cell cells[] = {
+        cell_bytes(MILL_STRING, slice_of(rank)),
+        is_there ? cell_bytes(MILL_RECORD, row->text) : cell_of_msgpack(MSGPACK_NIL_VALUE),
+    };
+    return group_give(g, &(struct group_row){.time_ms = time - 1, .cells = cells, .cell_count = 2},
+                      e);
+}
+
+/* @return the first end of this epoch that drops the row; NULL: there is none */
+static const struct generation_end *find_end(const struct table_run *t,
+                                             const struct stored_row *row)
+{
+    uint32_t count = SEARCH_COUNT(i, t->end_count, t->ends[i].generation <= row->generation);
+    return count < t->end_count ? &t->ends[count] : NULL;
+}
+
+/* Before a line, give what the last one has made. Then give the delete of a TRUNCATE between the
+ * two, which the other copies apply only after all lines. */
+static int give_until(struct table_run *t, struct group *g, struct stored_row *row,
+                      const struct pg_line *line, struct error *e)
+{
+    int rc = give_version(t, g, row, e);
+    const struct generation_end *end = find_end(t, row);
+    if (rc == 0 && end != NULL && end->generation <= line->generation && end->at_ms < line->at_ms) {
+        row->copies = row->unseen = 0;
+        t->at_ms = end->at_ms;
+        rc = give_version(t, g, row, e);
+    }
+    t->at_ms = line->at_ms;
+    return rc;
+}
+
+static int apply_change(struct table_run *t, struct group *g, struct stored_row *row,
+                        const struct pg_line *line, struct error *e)
+{
+    int rc = t->gives_versions ? give_until(t, g, row, line, e) : 0;
+    const char *fault = rc == 0 ? apply_line(t, row, line) : NULL;
+    return fault == NULL ? rc : dead_letter_of_key(g->c->h, g->c->task->stage, g->key, fault, e);
+}
+
 static int apply_entries(struct table_run *t, struct group *g, struct stored_row *row,
                          struct error *e)
 {
@@ -129,9 +214,7 @@ static int apply_entries(struct table_run *t, struct group *g, struct stored_row
         } else if (line.op == PG_OP_BEGIN) {
             g->times.note.bound_ms = (int64_t)line.generation;
         } else if (line.op != PG_OP_END) {
-            const char *fault = apply_line(t, row, &line);
-            rc = fault == NULL ? 0
-                               : dead_letter_of_key(g->c->h, g->c->task->stage, g->key, fault, e);
+            rc = apply_change(t, g, row, &line, e);
         }
     }
     return rc;
@@ -147,11 +230,6 @@ static void drop_unseen(const struct table_run *t, struct stored_row *row)
 }
 
 /* --- giving rows --- */
-
-static uint64_t count_given(const struct table_run *t, const struct stored_row *row)
-{
-    return t->needs_time && row->time == 0 ? 0 : row->copies;
-}
 
 static int give_difference(const struct table_run *t, struct group *g, const struct stored_row *old,
                            const struct stored_row *new, struct error *e)
@@ -196,6 +274,31 @@ static int run_group(void *context, struct group *g, struct error *e)
     return rc == 0 ? give_difference(t, g, &old, &row, e) : rc;
 }
 
+static int run_versions(void *context, struct group *g, struct error *e)
+{
+    struct table_run *t = context;
+    struct stored_row row = {.text = {"", 0}};
+    if (g->stored.size > 0 && !read_row(g->stored, &row)) {
+        return row_set_damaged(e);
+    }
+    t->at_ms = 0;
+    t->given_time = row.time;
+    buffer_clear(&t->given);
+    (void)!buffer_append(&t->given, row.text.data, row.text.size);
+    int rc = apply_entries(t, g, &row, e);
+    rc = rc == 0 ? give_version(t, g, &row, e) : rc;
+    if (rc == 0 && t->ended != 0) {
+        const struct generation_end *end = find_end(t, &row);
+        t->at_ms = (end != NULL ? end : &t->ends[t->end_count - 1])->at_ms;
+        drop_unseen(t, &row);
+        rc = give_version(t, g, &row, e);
+    }
+    if (row.copies > 0) {
+        write_row(&row, &g->next);
+    }
+    return rc;
+}
+
 /* The first entries of the shard say whether a generation ends, so that all rows must be read. */
 static int find_bounds(struct table_run *t, const struct stage_task *task, struct error *e)
 {
@@ -211,6 +314,10 @@ static int find_bounds(struct table_run *t, const struct stage_task *task, struc
             break;
         }
         *(line.op == PG_OP_BEGIN ? &t->begun : &t->ended) = line.generation;
+        if (line.op == PG_OP_END && t->gives_versions) {
+            t->ends = memory_room(t->ends, t->end_count, &t->end_capacity, sizeof *t->ends);
+            t->ends[t->end_count++] = (struct generation_end){line.generation, line.at_ms};
+        }
     }
     merge_close(&m);
     return rc < 0 ? rc : 0;
@@ -219,12 +326,17 @@ static int find_bounds(struct table_run *t, const struct stage_task *task, struc
 static int run(struct stage_chunk *c, struct error *e)
 {
     struct table_run t = {.needs_time = settings_flag(&c->stage->settings, "needs_time"),
+                          .gives_versions = settings_flag(&c->stage->settings, "gives_versions"),
+                          .given.max = SIZE_MAX / 2,
                           .text.max = SIZE_MAX / 2,
                           .merged.max = LIMIT_TABLE_ROW_BYTES_MAX};
     int rc = find_bounds(&t, c->task, e);
     if (rc == 0) {
-        rc = t.ended != 0 ? groups_run_all(c, run_group, &t, e) : groups_run(c, run_group, &t, e);
+        rc = (t.ended != 0 ? groups_run_all
+                           : groups_run)(c, t.gives_versions ? run_versions : run_group, &t, e);
     }
+    memory_free(t.ends);
+    buffer_deinit(&t.given);
     buffer_deinit(&t.text);
     buffer_deinit(&t.merged);
     return rc;

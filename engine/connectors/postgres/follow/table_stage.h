@@ -4,12 +4,17 @@
  *
  * An entry of its shuffle has the row's address (flow/change.h), and as its value
  *
- *     CHANGE_EVENT u8, op u8, the generation as a varint, `unchanged` as a string, the row
+ *     CHANGE_EVENT u8, op u8, the generation and `at` as varints, `unchanged` as a string, the row
  *
  * Each shard gets a `begin` or an `end`, under an address that sorts before those of all rows.
  *
  * With event_time(), a second loop sends the row's time, which sorts right after the row. So a row
  * whose time is a dead letter is still kept, and a later update finds its unchanged columns.
+ *
+ * The copy that join_latest reads gives events instead: each version of a row, with the cells
+ * *rank* and row; a delete has a null. Ranks sort as the changes were made. A version has the time
+ * of its column. If that is not after the previous version's, or the row is deleted, it has that of
+ * `at`.
  *
  * @thread the host's worker, unless a function says otherwise
  */

@@ -10,7 +10,7 @@ local ffi, C = abi.ffi, abi.C
 ffi.cdef [[const char *mill_postgres_give(const struct mill_control *c, uint32_t index,
    const char *text, size_t size, double time_ms, struct buffer *key);]]
 
-local M = { gives_changes = true, head = latest.head }
+local M = { gives_changes = true }
 
 local KEY_BYTES_MAX = 15 * 2 ^ 10
 
@@ -45,12 +45,14 @@ end
 function M.describe(node)
    local followed = node.followed
    subscribe(followed)
+   if node.gives_versions then followed.lines.node.settings["stamped." .. followed.name] = true end
    return {
-      has_state = true, detail = followed.name .. (node.event and " with a time" or ""),
+      has_state = true, detail = followed.name
+         .. (node.gives_versions and " for join_latest" or node.event and " with a time" or ""),
       readers = readers_of_rows(node.job),
       settings = {
          copy_of = followed.lines.node.target .. " " .. followed.name,
-         needs_time = node.event ~= nil,
+         needs_time = node.event ~= nil, gives_versions = node.gives_versions,
       },
    }
 end
@@ -74,5 +76,16 @@ function M.gather(w, node, _, input)
    w:add("%s(%s, %s, %s)", w:made("table" .. node.id, node, make_giver, "give"), w.value, w.origin,
       input == 1 and w.time or -1)
 end
+
+local VERSIONS = {
+   write = function(w, node)
+      rows.read_time(w, node)
+      w:add("local v = {rank = value_of(cells[g.first]), row = value_of(cells[g.first + 1])}")
+   end,
+}
+
+---@param node table
+---@return table
+function M.head(node) return node.gives_versions and VERSIONS or latest.head() end
 
 return M

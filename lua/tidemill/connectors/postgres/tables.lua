@@ -49,6 +49,12 @@ local function json_of(value)
    return abi.ffi.string(abi.C.mill_buffer_text(buffer, size), size[0])
 end
 
+---@param pair table of t:input
+---@return string member of its line
+local function stamp_of(pair)
+   return type(pair.at) == "number" and (',"at":%d'):format(pair.at) or ""
+end
+
 --- Makes the function that turns a pair of t:input into a line (follow/change_line.h).
 ---@param name string
 ---@return fun(pair: any): string
@@ -60,8 +66,8 @@ local function test_input(name)
          options.fail("t:input: a table takes pairs of a key and a row, such as "
             .. "{ 7, { id = 7, cents = 500 } }; { 7 } deletes the row")
       end
-      return ('%s"%s","gen":1,"key":%s%s}'):format(head, row and "put" or "delete",
-         json_of(pair[1]), row and ',"row":' .. json_of(row) or "")
+      return ('%s"%s","gen":1%s,"key":%s%s}'):format(head, row and "put" or "delete",
+         stamp_of(pair), json_of(pair[1]), row and ',"row":' .. json_of(row) or "")
    end
 end
 
@@ -134,12 +140,26 @@ local function add_copy(followed, state, node, timed)
    local name = followed.name
    local own = filter(followed, function(line) return line.table == name end)
    node.name, node.followed = state_name(own.job, state), followed
-   node.keyed, node.changes, node.only_frees = true, { for_ms = math.huge }, true
+   node.keyed, node.only_frees = true, true
+   node.changes = not node.gives_versions and { for_ms = math.huge } or nil
    node.is_table, node.has_snapshot, node.when_awaited = true, true, copy_first
    node.title, node.released_as = "table", "postgres_table"
    node.inputs = timed and { own.node, timed }
    return stages.add(own, "postgres_table", "postgres_table", function() return node end)
 end
+
+--- Add the copy that gives join_latest each version of a row.
+---@param rows table the node of a table with a time
+---@return table node
+local function add_versions(rows)
+   return add_copy(rows.followed, rows.followed.name .. ".versions",
+      { event = rows.event, keeps_time = true, gives_versions = true }, rows.inputs[2]).node
+end
+
+--- For join_latest: tidemill.History.
+local HISTORY = {
+   events = add_versions, row = "V.row", rank = "V.rank", remembers_ms = 3600 * 1000,
+}
 
 --- A time must be known before the stage, and must not reach the table's other readers. So it gets
 --- a copy of its own.
@@ -158,7 +178,7 @@ local function event_time(rows, field, given)
    followed.lines.node.hashed["times." .. name] = followed.times
    rows.node.is_optional = true
    return add_copy(followed, ("%s.timed%s"):format(name, count > 1 and count or ""),
-      { event = timed.event, keeps_time = true }, timed)
+      { event = timed.event, keeps_time = true, history = HISTORY }, timed)
 end
 
 ---@param database table of source.lua
@@ -177,7 +197,7 @@ function M.method(database, name, given)
    end
    if rows then return rows end
    local followed = { name = name, columns = columns, lines = lines, times = {} }
-   rows = add_copy(followed, name, { time_advice = TIME_ADVICE })
+   rows = add_copy(followed, name, { time_advice = TIME_ADVICE, history = HISTORY })
    rows.event_time = event_time
    database.streams[name], lines.node.test_inputs[name] = rows, test_input(name)
    return rows

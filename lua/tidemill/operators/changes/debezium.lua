@@ -175,6 +175,12 @@ local function make_reader(names, only)
    end
 end
 
+--- For join_latest: tidemill.History. A row of a snapshot may have a time long after its deletion.
+local HISTORY = {
+   events = function(node) return node.input end, row = "V and V.after", field = "after",
+   is_snapshot = 'type(V) ~= "nil" and V.op == "r"', remembers_ms = 24 * 3600 * 1000,
+}
+
 --- The method of streams.
 ---@param stream table
 ---@param given table
@@ -198,6 +204,7 @@ function M.method(stream, given)
       local node = latest.node(pairs_of.node)
       node.skips_repeats, node.reads_envelopes, node.has_snapshot = true, true, true
       node.key_columns, node.only_table = table.concat(names, ", "), checked.table
+      node.history = HISTORY
       snapshot_marks.watch(pairs_of.node, node)
       return node
    end)

@@ -19,6 +19,11 @@ local function has_whole_records(node)
    return node.kind == "key_by" and field_names.of(node.fn)[1] ~= nil
 end
 
+--- For join_latest: tidemill.History.
+local HISTORY = {
+   events = function(node) return node.input end, row = "V", remembers_ms = 3600 * 1000,
+}
+
 --- The fields of a node that keeps the latest values of a stream of events.
 ---@param input table
 ---@param ttl number? ms
@@ -33,6 +38,15 @@ function M.node(input, ttl)
    node.changes.never_go = not ttl and has_whole_records(input) or nil
    if input.windowed then rows.expire_windows(node, 0) end
    inputs.keep_times(input)
+   return node
+end
+
+---@param input table
+---@param ttl number? ms
+---@return table node
+local function of_events(input, ttl)
+   local node = M.node(input, ttl)
+   node.history = not input.windowed and HISTORY or nil
    return node
 end
 
@@ -53,7 +67,7 @@ local function latest(stream, given)
       options.fail("latest: a union has both events and the changing rows of %s. Before the union, "
          .. "put latest() after the events too, or updates() after the rows", input.changes.from)
    end
-   if not input.changes then return M.node(input, ttl) end
+   if not input.changes then return of_events(input, ttl) end
    if input.changes.shares_keys then
       editions.refuse("latest_of_rows", ("latest: %s gives changing rows already, and latest() "
          .. "would drop all but one of those that share a key. Remove it; or for one row of each "

@@ -39,7 +39,9 @@ end
 ---@param node table of the table
 ---@return table made
 function M.make(linker, node)
-   local noted = ffi.cast("uint32_t *", linker.host.table_marks[linker.plan.stage_of[node]])
+   local stage = linker.plan.stage_of[node]
+   if not stage then return { note = function() end } end -- only join_latest reads the events
+   local noted = ffi.cast("uint32_t *", linker.host.table_marks[stage])
    local made = {}
    function made.note(message)
       if noted[0] < SETTLED then noted[0] = math.max(noted[0], M.of(message, node.only_table)) end

@@ -21,6 +21,11 @@ return {
          v2 = "a null equals a null.",
          write = "To leave such records out, put a `filter` before it.",
       },
+      latest_of_batches = {
+         of = "`join_latest` with `updates()` or `changes()` on its right",
+         v1 = "it warns that events may miss the version of their time.", v2 = "it is refused.",
+         write = "Join the table itself, or compute the result with `map_with_state`.",
+      },
       missed_duplicates = {
          of = "`drop_duplicates` with `within`, without event time",
          v1 = "a record that came during downtime goes on if it is read after `within`.",
@@ -178,12 +183,16 @@ end)]],
          join_latest = {
             summary = "Joins each value with the other stream's latest value for the same key, as "
                .. "of its event time. Emits (key, `{left =, right =}`); `right` is `nil` if there "
-               .. "was none.",
-            parameters = { { "other", STREAM, "pairs with an event time, like this stream's" } },
+               .. "was none. The other stream may be a table.",
+            parameters = { { "other", STREAM, "pairs with an event time: events, or a table" } },
             result = STREAM,
             example = "amounts:join_latest(others)",
-            page = "operators/joins.md#joins-in-time",
+            page = "operators/joins.md#join_latest",
             can = { packs_values = true },
+         },
+         open_version = {
+            summary = "Tells `join_latest` that a row of its table has a new version.",
+            is_hidden = true, is = "operator", code = "row_versions:open_version",
          },
       },
       State = {

@@ -1,6 +1,7 @@
 --- The head of the loops after join_latest. A group has the two sides of a pair as its cells
 --- (engine/operators/state/latest.h), as the groups of other joins in event time do.
 local abi = require "tidemill.abi"
+local newest_row = require "tidemill.operators.state.newest_row"
 local stages = require "tidemill.api.stages"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -54,6 +55,10 @@ function M.head()
       write = function(w, node)
          w:add("if g.count == 1 then %s() end", w:constant("no_room", no_room))
          pairs_head.write(w, node)
+         if not node.shares_keys then return end
+         w:add("if type(v.right) == 'string' and v.right == %s then ctl.op = %d %s() end",
+            w:constant("unknown_row", newest_row.UNKNOWN), node.id,
+            w:constant("refuse_unknown", newest_row.refuse_unknown))
       end,
    }
 end

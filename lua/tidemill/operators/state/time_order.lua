@@ -90,6 +90,7 @@ local function refuse_late(w, node, stage)
 end
 
 --- A late right value of join_latest is reported, but still serves the left ones that are to come.
+--- The versions of a table were judged before (row_versions.lua).
 function M.gather(w, node, stage, input)
    local still_counts = node.joins_latest and input == 1
    if not still_counts then refuse_late(w, node, stage) end
@@ -100,7 +101,7 @@ function M.gather(w, node, stage, input)
       w:add("%s(%s, %s, %s)", w:upvalue("shuffle" .. stage, { kind = "shuffle", stage = stage }),
          w.key, w.value, w.origin)
    end
-   if still_counts then refuse_late(w, node, stage) end
+   if still_counts and not node.reads_table then refuse_late(w, node, stage) end
 end
 
 --- The value of a join's side must be seen, since it may have views in it.

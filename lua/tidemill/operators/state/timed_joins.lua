@@ -1,6 +1,8 @@
 --- join_latest and drop_duplicates. They run in the stage of map_with_state, whose timers free
 --- their state when the watermark has passed it. C does their work (latest.h and duplicates.h
 --- of engine/operators/state). Other joins in event time are in the room operators/joins.
+local caller = require "tidemill.api.caller"
+local doubts = require "tidemill.api.doubts"
 local duplicates = require "tidemill.operators.state.duplicates"
 local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
@@ -8,6 +10,7 @@ local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local step_names = require "tidemill.api.step_names"
+local table_versions = require "tidemill.operators.state.table_versions"
 local time_order = require "tidemill.operators.state.time_order"
 
 local M = {}
@@ -33,8 +36,73 @@ end
 
 M.METHODS = {}
 
+--- Whether a node has the versions of windows that have emit = "update", and nothing drops one.
+--- Those of a window have one time, so only the last counts.
+---@param node table with changing rows
+---@return boolean?
+local function has_last_versions(node)
+   return node.windowed and node.changes.for_ms == 0 and node.changes.is_plain
+end
+
+---@param rows table the node of changing rows that the join gets as events
+---@param step table? that makes these events
+local function doubt_versions(rows, step)
+   local obstacle = table_versions.find_obstacle(rows)
+   local text = obstacle and table_versions.explain(obstacle)
+      or ("join_latest: %s at %s gives one version of a row for each batch, so an event may miss "
+         .. "the version of its time. Leave it out, and join the table itself")
+         :format(assert(step).kind, assert(step).line)
+   doubts.at_start({ job = rows.job, line = caller.line() }, text)
+   editions.refuse("latest_of_batches", text)
+end
+
+--- updates() and changes() have one version of a row for each batch.
+---@param right table
+local function check_versions(right)
+   for _, node in ipairs((inputs.up_to(right))) do
+      local is_updates = node.kind == "updates" and node.input.changes
+      if node.kind == "changes" or is_updates and not has_last_versions(node.input) then
+         doubt_versions(node.input, node)
+      end
+   end
+end
+
+---@param left table
+local function check_events(left)
+   local changes = left.changes
+   if changes and not (changes.is_released and not changes.is_corrected and left.event) then
+      options.fail("join_latest: needs events on its left, and %s gives rows that change. Join the "
+         .. "events that these rows are made of, and make the rows of the pairs", changes.from)
+   elseif not left.event then
+      inputs.refuse_untimed("join_latest", left,
+         "both streams need event_time(), before their first shuffle")
+   end
+end
+
+--- Whether the right side is a table. The first edition takes the versions of a window that has
+--- emit = "update" as events.
+---@param right table
+---@return boolean
+local function is_table(right)
+   local changes, obstacle = right.changes, table_versions.find_obstacle(right)
+   if not obstacle then return changes ~= nil end
+   if not changes.is_released or changes.is_corrected or not right.event then
+      options.fail("%s", table_versions.explain(obstacle))
+   elseif not has_last_versions(right) then
+      doubt_versions(right)
+   end
+   return false
+end
+
 function M.METHODS.join_latest(stream, other)
+   local right, of_table = inputs.node_of("join_latest", stream, other), {}
+   inputs.check_pairs("join_latest", stream.node)
+   inputs.check_pairs("join_latest", right)
+   check_events(stream.node)
+   check_versions(right)
+   if is_table(right) then other, of_table = table_versions.add(stream.node, right) end
    local node = M.node("join_latest", stream, other)
+   for name, value in pairs(of_table) do node[name] = value end
    node.keyed, node.joins_latest = true, true
    node.place_after = ">emitted" -- stores know the operators after a join by such a place
    return node

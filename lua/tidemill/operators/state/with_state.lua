@@ -267,6 +267,7 @@ return {
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
             checks_order = node.checks_order,
             joins_latest = node.joins_latest, takes_values = not node.joins_latest,
+            reads_table = node.reads_table,
          },
       }
    end,
