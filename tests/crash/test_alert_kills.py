@@ -37,9 +37,14 @@ class Alerts(Scenario):
             check_equal(came[key], rows, f"the rows of {key}")
 
 
+class AlertAnswers(Alerts):
+    script, name = JOBS / "alert_answers.lua", "alert_answers"
+
+
+@pytest.mark.parametrize("kind", [Alerts, AlertAnswers])
 @pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write", "redo_after_part"])
-def test_a_kill_loses_and_doubles_no_row_of_an_alert(place, failpoint):
-    scenario = Alerts(place, workers=2)
+def test_a_kill_loses_and_doubles_no_row_of_an_alert(place, failpoint, kind):
+    scenario = kind(place, workers=2)
     scenario.prepare()
     for _ in range(2):
         scenario.run_and_kill(f"{failpoint}:kill@3")

@@ -13,4 +13,8 @@ class Alerts(Job):
         return [["alerts", KEYS[k], row] for k, rows in by_key.items() for row in rows]
 
 
-test_a_released_data_directory_goes_on = tests_of(Alerts)
+class AlertAnswers(Alerts):
+    name = "alert_answers"
+
+
+test_a_released_data_directory_goes_on = tests_of(Alerts, AlertAnswers)

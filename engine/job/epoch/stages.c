@@ -1,5 +1,7 @@
 #include "job/epoch/stages.h"
 
+#include <stdlib.h>
+
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/min_max.h"
@@ -40,9 +42,14 @@ static struct stage_task task_of(const struct stages *s, uint32_t stage, int64_t
     t.may_refresh = t.is_due && !t.is_partial && !job->options.mode.tries_held;
     if (stage_ops_of(&job->graph->stages[stage])->follows_changes) {
         t.script_hash = job->script_hash + s->values_hash;
-        t.tables_hash = side_tables_hash(job->sides);
     }
     return t;
+}
+
+static uint64_t own_tables(const struct graph_stage *g)
+{
+    const char *bits = settings_text(&g->settings, "follows_tables");
+    return bits == NULL ? 0 : strtoull(bits, NULL, 16);
 }
 
 /* With `once`, an edited table corrects all rows in one epoch, which may be the last. */
@@ -50,13 +57,16 @@ static struct rerun_moment moment_of(const struct stages *s, uint32_t stage,
                                      const struct epoch *epoch)
 {
     const struct job *job = s->job;
-    struct graph_following follows = graph_following_of(job->graph, stage);
+    const struct graph_stage *g = &job->graph->stages[stage];
+    uint64_t tables = graph_following_of(job->graph, stage).tables | own_tables(g);
     struct rerun_moment moment = {.time_ms = epoch->time_ms};
-    if (follows.tables != 0) {
+    if (tables != 0) {
         bool is_once = job_is_bounded(job) && !job_reads_recorded(job);
-        moment.tables = side_tables_settled_hash(job->sides, follows.tables);
+        moment.tables = side_tables_settled_hash(job->sides, tables);
         moment.sweep_max =
             failpoint_limit("TIDEMILL_TEST_CORRECTED", is_once ? UINT64_MAX : LIMIT_CORRECTED_ROWS);
+    } else if (stage_ops_of(g)->follows_changes) {
+        moment.tables = side_tables_hash(job->sides);
     }
     return moment;
 }
@@ -391,10 +401,9 @@ static bool shards_rest(const struct stages *s, const struct stage_task *common)
 }
 
 /* Whether a producer must give rows again, although they have not changed. */
-static bool has_rows_to_give(const struct stages *s, struct stage_task t, const struct epoch *epoch)
+static bool has_rows_to_give(const struct stages *s, const struct stage_task *t)
 {
-    t.moment = moment_of(s, t.stage, epoch);
-    return ledgers_want_refresh(s->job->graph, &t) || reruns_are_due(s->job->graph, &t);
+    return ledgers_want_refresh(s->job->graph, t) || reruns_are_due(s->job->graph, t);
 }
 
 bool stages_rest(struct stages *s, const struct epoch *epoch)
@@ -403,9 +412,10 @@ bool stages_rest(struct stages *s, const struct epoch *epoch)
     for (uint32_t i = 0; i < s->job->graph->stage_count && all_rest; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, epoch->clock_ms);
+        t.moment = moment_of(s, i, epoch);
         all_rest = g->is_left_out || (stage_ops_of(g)->is_idle != NULL && shards_rest(s, &t) &&
                                       (stage_migrates_lazily(g) || !has_old_states(s, &t)) &&
-                                      !has_rows_to_give(s, t, epoch));
+                                      !has_rows_to_give(s, &t));
     }
     return all_rest;
 }
@@ -429,9 +439,10 @@ bool stages_have_expired(const struct stages *s, const struct epoch *epoch)
     for (uint32_t i = 0; i < s->job->graph->stage_count && !has_expired; i++) {
         const struct graph_stage *g = &s->job->graph->stages[i];
         struct stage_task t = task_of(s, i, epoch->clock_ms);
+        t.moment = moment_of(s, i, epoch);
         t.lag = (struct lag){0}; /* no input is left */
         has_expired = stage_ops_of(g)->has_expired != NULL && stage_ops_of(g)->has_expired(g, &t);
-        has_expired = has_expired || has_rows_to_give(s, t, epoch);
+        has_expired = has_expired || has_rows_to_give(s, &t);
     }
     return has_expired;
 }

@@ -57,6 +57,9 @@ static int follow(struct state_change *c, const struct key_state *k, bool is_put
     if (alert_is_active(state.key.status)) {
         state_change_item(c, key_item_at(AREA_INDEX, state.key.since_ms, k->key), is_put);
     }
+    if (state.key.wake_ms != 0) {
+        state_change_item(c, key_item_at(AREA_EARLIER, state.key.wake_ms, k->key), is_put);
+    }
     return 0;
 }
 

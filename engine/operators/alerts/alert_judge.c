@@ -1,19 +1,23 @@
 #include "operators/alerts/alert_judge.h"
 
+#include <math.h>
+
 #include "pipeline/data/cell.h"
 
 /* The cells after a value, as in verdicts.lua. Lua leaves those alone that have no answer. */
-enum { CELL_IS_AWAITED = 1, CELL_HOLD, CELL_SINCE, CELL_SILENT, CELL_END };
+enum { CELL_IS_AWAITED = 1, CELL_HOLD, CELL_SINCE, CELL_SILENT, CELL_WAKE, CELL_END };
 
 #define NO_SINCE (-1)
 
 static struct alert_answers read_answers(const struct alert_judge *j, const struct mill_cell *cells)
 {
     int64_t since_ms = (int64_t)cells[CELL_SINCE].num;
+    double wake_ms = ceil(cells[CELL_WAKE].num);
     return (struct alert_answers){
         .hold_ms = (uint64_t)cells[CELL_HOLD].num,
         .since_ms = since_ms == NO_SINCE ? ALERT_NEVER : not_negative(since_ms - j->offset_ms),
         .silent_ms = (uint64_t)cells[CELL_SILENT].num,
+        .wake_ms = wake_ms < (double)ALERT_FOREVER ? (uint64_t)wake_ms : 0,
     };
 }
 

@@ -64,20 +64,22 @@ static bool has_held(const struct alert_key *k, const struct alert_rules *r,
     return since_by(k, r, s) + (r->asks_hold ? s->answers.hold_ms : r->hold_ms) <= time_ms;
 }
 
-/* A key that does not fall silent now keeps its state, since its function may change its mind. */
-static enum alert_status status_if_well(const struct alert_rules *r)
+/* A well key has a state only if something may happen to it without a record. */
+static enum alert_status status_if_well(const struct alert_key *k, const struct alert_rules *r)
 {
-    return r->silent_ms > 0 || r->asks_silence ? ALERT_WELL : ALERT_UNKNOWN;
+    bool is_kept = r->silent_ms > 0 || r->asks_silence || r->keeps_well || k->wake_ms != 0;
+    return is_kept ? ALERT_WELL : ALERT_UNKNOWN;
 }
 
 /* --- verdicts --- */
 
-/* Apply the verdict of the latest value to a key that neither fires nor is silent. */
-static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
-                           struct alert_rows *rows)
+/* Apply the verdict of the latest value to a key that neither fires nor is silent.
+ * @param began_ms  since when the verdict holds */
+static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uint64_t began_ms,
+                           uint64_t time_ms, struct alert_rows *rows)
 {
     if (k->latest.verdict == VERDICT_BAD) {
-        k->began_ms = k->status == ALERT_PENDING ? k->began_ms : k->last_ms;
+        k->began_ms = k->status == ALERT_PENDING ? k->began_ms : began_ms;
         k->status = ALERT_PENDING;
         k->since_ms = since_by(k, r, &k->latest);
         k->hold_ms = k->latest.answers.hold_ms;
@@ -88,7 +90,7 @@ static void follow_verdict(struct alert_key *k, const struct alert_rules *r, uin
     if (k->status == ALERT_PENDING && !waits) {
         fire(k, time_ms, rows);
     } else if (k->status == ALERT_WELL) {
-        k->status = status_if_well(r);
+        k->status = status_if_well(k, r);
     }
 }
 
@@ -104,6 +106,9 @@ static uint64_t quiet_due(const struct alert_key *k, const struct alert_rules *r
 
 static uint64_t forget_due(const struct alert_key *k, const struct alert_rules *r)
 {
+    if (r->slide_ms > 0 && k->status == ALERT_WELL) {
+        return k->last_ms + r->slide_ms; /* it waits to wake, but its result is outdated by then */
+    }
     return r->forget_ms > 0 && !k->is_listed ? quiet_due(k, r, r->forget_ms) : ALERT_NEVER;
 }
 
@@ -190,7 +195,7 @@ void alert_do_due(struct alert_key *k, const struct alert_rules *r, uint64_t tim
         tell(k, row, rows);
     } else if (due_ms == clear_due(k, r)) {
         resolve(k, CAUSE_CLEARED, time_ms, rows);
-        k->status = status_if_well(r);
+        k->status = status_if_well(k, r);
     } else if (k->status == ALERT_PENDING) {
         fire(k, time_ms, rows);
     } else {
@@ -219,8 +224,8 @@ void alert_skip_time(struct alert_key *k, uint64_t until_ms)
 
 /* --- records --- */
 
-void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
-                const struct alert_sample *s, struct alert_rows *rows)
+static void take_sample(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
+                        const struct alert_sample *s, struct alert_rows *rows)
 {
     if (k->status == ALERT_FIRING && s->verdict != VERDICT_BAD && !k->is_between) {
         k->is_between = true;
@@ -229,9 +234,8 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
         become(k, ALERT_FIRING);
     }
     k->latest = *s;
-    k->last_ms = time_ms;
-    k->is_awaited = false;
     k->silent_ms = s->answers.silent_ms;
+    k->wake_ms = s->answers.wake_ms;
     /* Time goes back after --reset-time, and after a record that was ahead at the end of a run. */
     k->since_ms = min_u64(k->since_ms, time_ms);
     k->began_ms = min_u64(k->began_ms, time_ms);
@@ -248,11 +252,19 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
         k->status = ALERT_PENDING;
     }
     if (k->status != ALERT_FIRING) {
-        follow_verdict(k, r, time_ms, rows);
+        follow_verdict(k, r, time_ms, time_ms, rows);
     }
 }
 
-/* --- another script --- */
+void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
+                const struct alert_sample *s, struct alert_rows *rows)
+{
+    k->last_ms = time_ms;
+    k->is_awaited = false;
+    take_sample(k, r, time_ms, s, rows);
+}
+
+/* --- another script, table or moment --- */
 
 bool alert_stays_silent(const struct alert_key *k, const struct alert_rules *r, uint64_t time_ms)
 {
@@ -269,12 +281,21 @@ static bool has_condition(const struct alert_key *k, const struct alert_rules *r
     return k->is_between && (k->bad.verdict == VERDICT_BAD || k->bad.verdict == VERDICT_FAILED);
 }
 
-void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
-                       struct alert_rows *rows)
+static void renew_answers(struct alert_key *k, const struct alert_rules *r)
 {
     if (k->latest.verdict != VERDICT_FAILED) {
         k->silent_ms = k->latest.answers.silent_ms;
+        k->wake_ms = k->latest.answers.wake_ms;
+    } else if (alert_is_woken(k, r)) {
+        k->wake_ms = 0;
     }
+}
+
+void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
+                       struct alert_rows *rows)
+{
+    uint64_t began_ms = alert_is_woken(k, r) ? time_ms : k->last_ms;
+    renew_answers(k, r);
     if (k->status == ALERT_UNKNOWN || alert_stays_silent(k, r, time_ms)) {
         return;
     }
@@ -292,5 +313,20 @@ void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_
         resolve(k, CAUSE_CHANGED, time_ms, rows);
     }
     k->status = goes_on ? ALERT_PENDING : k->status;
-    follow_verdict(k, r, time_ms, rows);
+    follow_verdict(k, r, began_ms, time_ms, rows);
+}
+
+void alert_wake(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
+                struct alert_rows *rows)
+{
+    check(alert_is_woken(k, r));
+    if (k->status == ALERT_SILENT || k->is_awaited) {
+        alert_judge_again(k, r, time_ms, rows);
+    } else if (k->latest.verdict == VERDICT_FAILED) {
+        k->wake_ms = 0;
+        k->status = k->status == ALERT_WELL ? status_if_well(k, r) : k->status;
+    } else {
+        const struct alert_sample same = k->latest;
+        take_sample(k, r, time_ms, &same, rows);
+    }
 }

@@ -7,7 +7,10 @@
  *
  * A key of the option `keys` is *listed*. Until it has a record, it is well and *awaited*.
  *
- * Times are in ms, of event time or of the steady clock.
+ * A key whose functions have asked the clock, as by mill.passed, *wakes* when an answer changes:
+ * its latest value is judged again.
+ *
+ * Times are in ms, of event time or of the steady clock. Those of waking are batch times.
  *
  * Pure. @thread any
  */
@@ -70,6 +73,8 @@ struct alert_rules {
     bool asks_hold;
     bool asks_since;
     bool asks_silence;
+    bool keeps_well;   /**< an edited table may make any key bad, so each has a state */
+    uint64_t woken_ms; /**< keys wake up to this time, inclusive */
 };
 
 /** What the script's functions give for a value, beside the verdict. */
@@ -77,6 +82,7 @@ struct alert_answers {
     uint64_t hold_ms;   /**< of a bad value, like the next */
     uint64_t since_ms;  /**< ALERT_NEVER: `hold` counts from the first bad record */
     uint64_t silent_ms; /**< 0: the key does not fall silent */
+    uint64_t wake_ms;   /**< 0: the clock changes nothing */
 };
 
 /** A value of a key. */
@@ -98,6 +104,7 @@ struct alert_key {
     uint64_t began_ms;  /**< pending or firing: of the first record in the run of bad ones */
     uint64_t hold_ms;   /**< pending, with asks_hold: the answer for its latest value */
     uint64_t silent_ms; /**< with asks_silence: the answer for its latest value */
+    uint64_t wake_ms;   /**< the answer for its latest value */
     struct alert_sample latest;
     bool is_listed;
     bool is_awaited;  /**< `latest` is nil, and only the function of silent_after may get it */
@@ -132,6 +139,11 @@ static inline bool alert_holds_by_value(const struct alert_rules *r)
     return r->asks_hold || r->asks_since;
 }
 
+static inline bool alert_is_woken(const struct alert_key *k, const struct alert_rules *r)
+{
+    return k->wake_ms != 0 && k->wake_ms <= r->woken_ms;
+}
+
 /** Returns the time of the key's next deadline, or ALERT_NEVER. */
 uint64_t alert_due(const struct alert_key *k, const struct alert_rules *r);
 
@@ -142,7 +154,7 @@ bool alert_misses_window(const struct alert_key *k, const struct alert_rules *r)
 /** Make an unknown key a listed one, whose silence counts from `time_ms`. */
 void alert_await(struct alert_key *k, uint64_t time_ms);
 
-/* Each of the next four functions is one step of the state machine, and appends its rows. */
+/* Each of the next five functions is one step of the state machine, and appends its rows. */
 
 /** Apply the key's next deadline. @param time_ms  when it happens: alert_due or later */
 void alert_do_due(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
@@ -156,6 +168,9 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
  */
 void alert_judge_again(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
                        struct alert_rows *rows);
+/** As alert_judge_again, for a key that is woken. Only its latest sample needs a verdict. */
+void alert_wake(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
+                struct alert_rows *rows);
 /** Make the key unknown, and resolve it if it fires or is silent. */
 void alert_forget(struct alert_key *k, enum alert_cause cause, uint64_t time_ms,
                   struct alert_rows *rows);

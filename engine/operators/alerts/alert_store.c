@@ -13,11 +13,12 @@ enum {
     HAS_EXTRAS = 128
 };
 
-enum extra { EXTRA_BEGAN, EXTRA_HOLD, EXTRA_SILENT, EXTRA_COUNT };
+enum extra { EXTRA_BEGAN, EXTRA_HOLD, EXTRA_SILENT, EXTRA_WAKE, EXTRA_COUNT };
 
 const struct value_type alert_value_type = {.indexed_at = 2 + 3 * sizeof(uint64_t),
                                             .keys_recur = true};
-const struct note_type alert_note_type = {NOTE_OF_INDEX, .numbers = 8, .has_byte = true};
+const struct note_type alert_note_type = {NOTE_OF_INDEX, .numbers = 9, .added = 1,
+                                          .has_byte = true};
 
 static int damaged(struct error *e)
 {
@@ -43,7 +44,7 @@ static bool read_extras(struct reader *in, uint8_t flags, struct alert_key *k)
     if ((flags & HAS_EXTRAS) == 0) {
         return true;
     }
-    uint64_t *const extras[EXTRA_COUNT] = {&k->began_ms, &k->hold_ms, &k->silent_ms};
+    uint64_t *const extras[EXTRA_COUNT] = {&k->began_ms, &k->hold_ms, &k->silent_ms, &k->wake_ms};
     uint8_t bits = reader_u8(in);
     for (int i = 0; i < EXTRA_COUNT; i++) {
         *extras[i] = (bits >> i & 1) != 0 ? reader_u64(in) : *extras[i];
@@ -91,12 +92,12 @@ static int extras_of(const struct alert_key *k)
     bool has_began = k->status == ALERT_PENDING || k->status == ALERT_FIRING;
     return (has_began && k->began_ms != k->since_ms) << EXTRA_BEGAN |
            (k->status == ALERT_PENDING && k->hold_ms > 0) << EXTRA_HOLD |
-           (k->silent_ms > 0) << EXTRA_SILENT;
+           (k->silent_ms > 0) << EXTRA_SILENT | (k->wake_ms > 0) << EXTRA_WAKE;
 }
 
 static int add_extras(struct buffer *into, int bits, const struct alert_key *k)
 {
-    const uint64_t extras[EXTRA_COUNT] = {k->began_ms, k->hold_ms, k->silent_ms};
+    const uint64_t extras[EXTRA_COUNT] = {k->began_ms, k->hold_ms, k->silent_ms, k->wake_ms};
     int rc = bytes_add_u8(into, (uint8_t)bits);
     for (int i = 0; i < EXTRA_COUNT && rc == 0; i++) {
         rc = (bits >> i & 1) != 0 ? bytes_add_u64(into, extras[i]) : 0;
@@ -162,6 +163,17 @@ static uint64_t count_after(uint64_t count, enum alert_status counted, enum aler
     return count + (after == counted) - (before == counted);
 }
 
+static void move_wake(const struct state_place *at, struct slice key, uint64_t from_ms,
+                      uint64_t to_ms)
+{
+    if (from_ms != 0) {
+        state_remove(at, key_item_at(AREA_EARLIER, from_ms, key));
+    }
+    if (to_ms != 0) {
+        state_put(at, key_item_at(AREA_EARLIER, to_ms, key), STATE_EMPTY);
+    }
+}
+
 void alert_list_change(const struct state_place *at, struct slice key, struct alert_standing before,
                        struct alert_standing after, struct alert_note *n)
 {
@@ -170,6 +182,9 @@ void alert_list_change(const struct state_place *at, struct slice key, struct al
     counts->pending = count_after(counts->pending, ALERT_PENDING, before.status, after.status);
     counts->firing = count_after(counts->firing, ALERT_FIRING, before.status, after.status);
     counts->silent = count_after(counts->silent, ALERT_SILENT, before.status, after.status);
+    if (before.wake_ms != after.wake_ms) {
+        move_wake(at, key, before.wake_ms, after.wake_ms);
+    }
     bool was_listed = alert_is_active(before.status);
     bool is_listed = alert_is_active(after.status);
     if (was_listed && is_listed && before.since_ms == after.since_ms) {

@@ -6,10 +6,11 @@
  *     flags      1: its times are the steady clock's, and the offset follows; 2: is_between;
  *                4: the bad sample follows; 8: the samples have windows; 16: is_listed;
  *                32: is_awaited; 64: is_clearing, and `good` follows; 128: the extras follow
- *     extras     a u8 with a bit for each u64 that follows: began, if it is not `since`; hold and
- *                silent, if they are not 0
+ *     extras     a u8 with a bit for each u64 that follows: began, if it is not `since`; hold,
+ *                silent and wake, if they are not 0
  *     a sample   [start u64, end u64, is_filled u8], msgpack as a string
  *     the list   of a shard, in AREA_INDEX: the keys that fire or are silent, by their `since`
+ *     the wakes  of a shard, in AREA_EARLIER: the keys that wait for the clock, by their `wake`
  *     a note     of a shard: struct alert_note
  *
  * With the list and the note, counting or listing the keys that fire does not read all keys.
@@ -52,22 +53,36 @@ void alert_state_write(const struct alert_state *s, struct buffer *into);
 const char *alert_status_name(enum alert_status status);
 
 struct alert_note {
-    uint64_t judged_by; /**< a hash of the script, and of what it reads */
+    uint64_t judged_by; /**< a hash of the script and its settings */
     uint64_t keys;
     struct alert_counts counts;
+    uint64_t tables; /**< a hash of the side tables that it reads */
     uint8_t waits; /**< listed keys have no state yet, since the first record's time is not known */
 };
 
 /** Read a shard's note; all zeros if there is no note. @return 0, MILL_ECORRUPT, MILL_EIO */
 int alert_note_read(const struct state_place *at, struct alert_note *n, struct error *e);
 
-/** The part of a key's state that the list and the note depend on. */
+/** The part of a key's state that the list, the wakes and the note depend on. */
 struct alert_standing {
     enum alert_status status;
     uint64_t since_ms;
+    uint64_t wake_ms;
 };
 
-/** Update the shard's list, and the counts in its note, for a changed key. */
+static inline struct alert_standing alert_standing_of(const struct alert_key *k)
+{
+    return (struct alert_standing){k->status, k->since_ms,
+                                   k->status == ALERT_UNKNOWN ? 0 : k->wake_ms};
+}
+
+/** The wakes up to a time, inclusive. */
+static inline struct state_range alert_wakes_until(uint64_t time_ms)
+{
+    return state_times(AREA_EARLIER, 0, time_ms + 1);
+}
+
+/** Update the shard's list and wakes, and the counts in its note, for a changed key. */
 void alert_list_change(const struct state_place *at, struct slice key, struct alert_standing before,
                        struct alert_standing after, struct alert_note *n);
 

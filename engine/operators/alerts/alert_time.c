@@ -40,11 +40,16 @@ struct alert_moment alert_moment_of(const struct graph_stage *stage, const struc
 {
     struct alert_moment at =
         stage->event_count == 0 ? moment_by_clock(stage, t) : moment_by_events(t);
+    if (settings_flag(&stage->settings, "may_wake")) {
+        /* A record in the backlog may yet replace the value that a key would wake with. */
+        at.woken_ms = not_negative(t->moment.time_ms - (t->clock_ms - stage_timers_ms(t)));
+    }
     bool is_partial = t->lag.is_loading || t->lag.was_loading;
     if (is_partial && settings_flag(&stage->settings, "awaits_snapshots")) {
         at.is_withheld = true;
         at.held_ms = UINT64_MAX;
         at.due_ms = t->lag.is_loading ? 0 : at.due_ms;
+        at.woken_ms = t->lag.is_loading ? 0 : at.woken_ms;
     }
     return at;
 }

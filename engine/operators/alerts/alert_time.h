@@ -20,7 +20,8 @@ struct alert_moment {
     int64_t offset_ms;    /**< the times in rows minus the stored times */
     struct absence_pause pause;
     uint64_t heard_ms; /**< by the clock: silences before this time are sure */
-    bool is_withheld;  /**< as in struct alert_rules */
+    uint64_t woken_ms; /**< as in struct alert_rules, like the next */
+    bool is_withheld;
 };
 
 struct alert_moment alert_moment_of(const struct graph_stage *stage, const struct stage_task *t);

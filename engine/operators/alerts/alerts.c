@@ -4,7 +4,7 @@
  *
  *     shuffles ─► held.h, with event time ─┐
  *     keys whose time has come ────────────┼─by key─► verdicts ─► alert_key.h ─► rows
- *     all keys, after a change ────────────┘          (a loop)         └─► state delta
+ *     keys that wake; all, after a change ─┘          (a loop)         └─► state delta
  *
  * A value for which a function fails (alert_judge.h) is just left out.
  *
@@ -15,6 +15,7 @@
 
 #include "base/check.h"
 #include "base/min_max.h"
+#include "operators/alerts/alert_basis.h"
 #include "operators/alerts/alert_form.h"
 #include "operators/alerts/alert_judge.h"
 #include "operators/alerts/alert_question.h"
@@ -43,6 +44,7 @@ struct watched {
     uint32_t first; /* index of its first record */
     uint32_t count;
     bool goes_on;                   /* the key had records in the previous flush */
+    bool has_records;               /* in this epoch */
     struct stored_value stored;     /* without its bytes if the key goes on */
     struct alert_standing standing; /* in the store */
     struct alert_state state;
@@ -75,18 +77,6 @@ struct alerts {
     struct buffer carried_key; /* of a key whose records continue after a flush */
     struct buffer carried_state;
 };
-
-static uint64_t judged_by(const struct graph_stage *stage, const struct stage_task *t)
-{
-    const struct settings *s = &stage->settings;
-    bool reads_tables =
-        settings_flag(s, "has_functions") || settings_count_or_zero(s, "keys_table") > 0;
-    /* The times of `since` are the machine's, so their deadlines move when its clock jumps. */
-    bool follows_jumps = stage->event_count == 0 && settings_flag(s, "asks_since");
-    return t->script_hash + (reads_tables ? t->tables_hash : 0) +
-           (follows_jumps ? (uint64_t)t->clock_offset_ms : 0) +
-           settings_count_or_zero(s, "keys_hash") + settings_count_or_zero(s, "slide_ms");
-}
 
 /* The last changing row of a key has gone. */
 static bool is_withdrawal(const struct record *r)
@@ -130,10 +120,17 @@ static bool has_other_times(const struct alerts *a, const struct watched *w)
     return w->state.key.status != ALERT_UNKNOWN && w->state.is_by_clock != a->at.is_by_clock;
 }
 
+/* A new record makes it needless to wake. If it fails, the key wakes in the next epoch. */
+static bool wakes(const struct alerts *a, const struct watched *w)
+{
+    return !w->has_records && alert_is_woken(&w->state.key, &a->rules);
+}
+
 static int ask_again(struct alerts *a, struct watched *w, struct error *e)
 {
     struct alert_key *k = &w->state.key;
-    if (k->status == ALERT_UNKNOWN || has_other_times(a, w) || is_unlisted(a, w)) {
+    if (k->status == ALERT_UNKNOWN || has_other_times(a, w) ||
+        (a->is_changed && is_unlisted(a, w))) {
         return 0;
     }
     if (!a->rules.asks_silence &&
@@ -141,14 +138,14 @@ static int ask_again(struct alerts *a, struct watched *w, struct error *e)
         return 0;
     }
     int rc = ask(a, w, &k->latest, e);
-    return rc == 0 && k->bad.value.size > 0 ? ask(a, w, &k->bad, e) : rc;
+    return rc == 0 && a->is_changed && k->bad.value.size > 0 ? ask(a, w, &k->bad, e) : rc;
 }
 
 static int ask_all(struct alerts *a, struct error *e)
 {
     int rc = 0;
     for (struct watched *w = a->keys; w < a->keys + a->key_count && rc == 0; w++) {
-        rc = a->is_changed && !w->goes_on ? ask_again(a, w, e) : 0;
+        rc = (a->is_changed && !w->goes_on) || wakes(a, w) ? ask_again(a, w, e) : 0;
         for (uint32_t i = w->first; i < w->first + w->count && rc == 0; i++) {
             rc = is_withdrawal(&a->records[i]) ? 0 : ask(a, w, &a->records[i].sample, e);
         }
@@ -254,6 +251,7 @@ static int await_key(struct alerts *a, struct watched *w, uint64_t from_ms, stru
     alert_await(k, from_ms);
     int rc = a->rules.asks_silence ? ask_now(a, w, &k->latest, e) : 0;
     k->silent_ms = k->latest.answers.silent_ms;
+    k->wake_ms = k->latest.answers.wake_ms;
     return rc;
 }
 
@@ -303,6 +301,15 @@ static int follow_change(struct alerts *a, struct watched *w, struct error *e)
     return rc == 0 && !a->at.is_by_clock ? pass_time(a, w, time_ms, time_ms, e) : rc;
 }
 
+static int wake(struct alerts *a, struct watched *w, struct error *e)
+{
+    struct alert_rows rows = {.count = 0};
+    uint64_t time_ms = time_of_change(a, &w->state.key);
+    alert_wake(&w->state.key, &a->rules, time_ms, &rows);
+    int rc = give(a, w, &rows, e);
+    return rc == 0 && !a->at.is_by_clock ? pass_time(a, w, time_ms, time_ms, e) : rc;
+}
+
 static int take_records(struct alerts *a, struct watched *w, struct error *e)
 {
     struct alert_rows rows = {.count = 0};
@@ -340,8 +347,7 @@ static bool has_changed(const struct alerts *a, const struct watched *w)
 static void write_key(struct alerts *a, struct watched *w)
 {
     const struct alert_key *k = &w->state.key;
-    alert_list_change(STATE_OF(a->c->task), w->key, w->standing,
-                      (struct alert_standing){k->status, k->since_ms}, &a->note);
+    alert_list_change(STATE_OF(a->c->task), w->key, w->standing, alert_standing_of(k), &a->note);
     if (k->status == ALERT_UNKNOWN) {
         state_values_remove(&a->values, w->key, &w->stored);
         return;
@@ -357,7 +363,9 @@ static void write_key(struct alerts *a, struct watched *w)
 /* @param is_complete  the key has no more records in this epoch */
 static int run_key(struct alerts *a, struct watched *w, bool is_complete, struct error *e)
 {
-    int rc = a->is_changed && !w->goes_on ? follow_change(a, w, e) : 0;
+    int rc = a->is_changed && !w->goes_on ? follow_change(a, w, e)
+             : wakes(a, w)                ? wake(a, w, e)
+                                          : 0;
     w->state.is_by_clock = a->at.is_by_clock;
     w->state.offset_ms = a->at.offset_ms;
     rc = rc == 0 ? take_records(a, w, e) : rc;
@@ -383,7 +391,7 @@ static int load(struct alerts *a, struct error *e)
         w->stored = state_values_found(&a->values, i);
         if (w->stored.exists) {
             rc = alert_state_read(w->stored.bytes, &w->state, e);
-            w->standing = (struct alert_standing){w->state.key.status, w->state.key.since_ms};
+            w->standing = alert_standing_of(&w->state.key);
         }
     }
     return rc;
@@ -472,11 +480,18 @@ static int add_entry(struct alerts *a, const struct shuffle_entry *entry, bool i
     bool is_same = a->key_count > 0 && slice_equal(a->keys[a->key_count - 1].key, key);
     bool is_full = a->record_count == RECORDS_MAX || a->arena.bytes >= BYTES_WANTED ||
                    (!is_same && a->key_count >= a->values.lookup.wanted);
+    if (is_same && shard_is_mark(entry)) {
+        return 0;
+    }
+    if (is_same) {
+        a->keys[a->key_count - 1].has_records = true; /* before the flush, or it might wake */
+    }
     int rc = is_full ? flush(a, is_same, e) : 0;
     if (!is_same) {
         a->keys[a->key_count++] = (struct watched){
             .key = {arena_copy(&a->arena, key.data, key.size), key.size},
             .first = a->record_count,
+            .has_records = !shard_is_mark(entry),
         };
     }
     return rc == 0 && !shard_is_mark(entry) ? add_record(a, entry, is_sorted, e) : rc;
@@ -513,6 +528,11 @@ static int mark_all(struct alerts *a, struct error *e)
         rc = shard_mark(&a->values.marks, (struct slice){key->bytes, key->size}, e);
     }
     return rc;
+}
+
+static int mark_woken(void *marks, const struct key_item *item, struct error *e)
+{
+    return shard_mark(marks, item->key, e);
 }
 
 /*
@@ -578,16 +598,21 @@ static int run_shard(struct alerts *a, struct error *e)
     const struct stage_task *t = a->c->task;
     int rc = alert_note_read(STATE_OF(t), &a->note, e);
     struct alert_note stored = a->note;
-    a->note.judged_by = judged_by(a->c->stage, t);
+    alert_basis_note(a->c->stage, t, &a->note);
     a->note.waits = false;
-    a->is_changed = (stored.keys > 0 || a->has_roster) && stored.judged_by != a->note.judged_by;
+    a->is_changed = alert_basis_has_changed(a->c->stage, t, &stored);
     a->has_states = stored.keys > 0;
     rc = rc == 0 && a->has_roster ? read_roster(a, stored.waits, e) : rc;
     rc = rc == 0 && a->is_changed ? mark_all(a, e) : rc;
+    if (rc == 0 && a->at.woken_ms > 0) {
+        rc = state_each(STATE_OF(t), alert_wakes_until(a->at.woken_ms), mark_woken,
+                        &a->values.marks, e);
+    }
     rc = rc == 0 ? state_values_begin(&a->values, a->at.due_ms, NULL, e) : rc;
     rc = rc == 0 ? run_records(a, e) : rc;
     rc = rc == 0 ? state_values_end(&a->values, e) : rc;
     bool is_same = !a->is_changed && stored.keys == a->note.keys && stored.waits == a->note.waits &&
+                   (stored.keys == 0 || stored.tables == a->note.tables) &&
                    memcmp(&stored.counts, &a->note.counts, sizeof stored.counts) == 0;
     if (!is_same) {
         state_note_write(STATE_OF(t), &alert_note_type, &a->note);
@@ -611,6 +636,8 @@ static struct alert_rules rules_of(const struct settings *s, const struct alert_
         .asks_hold = settings_flag(s, "asks_hold"),
         .asks_since = settings_flag(s, "asks_since"),
         .asks_silence = settings_flag(s, "asks_silence"),
+        .keeps_well = settings_flag(s, "keeps_well"),
+        .woken_ms = at->woken_ms,
     };
 }
 
@@ -653,14 +680,12 @@ static int run(struct stage_chunk *c, struct error *e)
 
 static bool has_change(const struct graph_stage *stage, const struct stage_task *t)
 {
-    bool has_roster = alert_has_roster(stage);
     bool has_begun =
         settings_flag(&stage->settings, "is_in_cluster") && alert_moment_of(stage, t).due_ms > 0;
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         struct alert_note n;
         if (alert_note_read(STATE_IN(t, shard), &n, NULL) != 0 ||
-            ((n.keys > 0 || has_roster) && n.judged_by != judged_by(stage, t)) ||
-            (n.waits && has_begun)) {
+            alert_basis_has_changed(stage, t, &n) || (n.waits && has_begun)) {
             return true; /* the stage's run hits the same error and reports it */
         }
     }
@@ -680,18 +705,25 @@ static bool lacks_first_record(const struct graph_stage *stage, const struct sta
     return false;
 }
 
+static bool has_woken(const struct stage_task *t, const struct alert_moment *at)
+{
+    return at->woken_ms > 0 &&
+           state_has_any(STATE_OF(t), ~t->ignored_shards, alert_wakes_until(at->woken_ms));
+}
+
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct alert_moment at = alert_moment_of(stage, t);
-    return !t->is_due || !(held_has_due(t, at.held_ms) ||
-                           state_values_are_due(t, &alert_value_type, at.due_ms, NULL) ||
-                           has_change(stage, t) || lacks_first_record(stage, t));
+    return !t->is_due ||
+           !(held_has_due(t, at.held_ms) ||
+             state_values_are_due(t, &alert_value_type, at.due_ms, NULL) || has_woken(t, &at) ||
+             has_change(stage, t) || lacks_first_record(stage, t));
 }
 
 static bool has_expired(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct alert_moment at = alert_moment_of(stage, t);
-    return has_change(stage, t) ||
+    return has_change(stage, t) || has_woken(t, &at) ||
            (at.is_by_clock && state_values_are_due(t, &alert_value_type, at.due_ms, NULL));
 }
 

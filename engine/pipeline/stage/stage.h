@@ -53,10 +53,11 @@ struct stage_memory {
     void *notes;      /**< for the stage's warnings: one block of memory_alloc, or NULL */
 };
 
-/** What decides which rows of a producer run again in an epoch: changes/reruns.h. */
+/** What decides which rows run again in an epoch: changes/reruns.h. */
 struct rerun_moment {
     int64_t time_ms; /**< the clock as scripts see it */
-    /** side_tables_settled_hash of the tables that its ledgers follow; 0 if they follow none. */
+    /** side_tables_settled_hash of the tables that it or its ledgers follow. If there are none: 0,
+     * or side_tables_hash for a stage with follows_changes. */
     uint64_t tables;
     uint64_t sweep_max; /**< rows of a shard that an edit of these corrects; UINT64_MAX: all */
 };
@@ -119,9 +120,8 @@ struct stage_task {
 
     /* Of stages that follow changes. */
     uint64_t script_hash; /**< of its text, its arguments, and what its functions have captured */
-    uint64_t tables_hash; /**< of the rows of all side tables */
 
-    struct rerun_moment moment; /**< of a producer whose ledgers follow it */
+    struct rerun_moment moment; /**< of such stages, and of producers whose ledgers follow it */
 };
 
 /** Returns the time by which keys expire after the epoch's records: the clock's, as far as the
@@ -151,11 +151,13 @@ struct stage_held {
 
 /** A kind of stage. */
 struct stage_ops {
-    const char *name;     /**< in the plan */
-    bool visits_keys;     /**< calls its function for each key with state in each epoch */
-    bool follows_owner;   /**< gets the results of state_owner, and goes by that stage's times */
-    bool follows_changes; /**< its tasks have script_hash and tables_hash */
-    bool has_values;      /**< the store has a value for each key of STATE */
+    const char *name;   /**< in the plan */
+    bool visits_keys;   /**< calls its function for each key with state in each epoch */
+    bool follows_owner; /**< gets the results of state_owner, and goes by that stage's times */
+    /** Its tasks have script_hash and moment.tables. The setting `follows_tables` may name the
+     * tables that its own functions follow: a bit for each, in hex. */
+    bool follows_changes;
+    bool has_values; /**< the store has a value for each key of STATE */
     /** One task runs all shards that are not ignored, whatever its `shard` is. */
     bool has_one_task;
 

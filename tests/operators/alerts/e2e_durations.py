@@ -1,5 +1,5 @@
 """Alerts with limits from a side table. After each step, the keys that fire or are silent are those that a
-query over the current rows, limits and time gives."""
+query over the current rows, limits and time gives. `since` and `mill.passed` must agree by the clock."""
 import json
 import random
 import time
@@ -20,6 +20,7 @@ local function limit(_, k) return limits[k] and limits[k].limit or "forever" end
 local events = job:file_stream("in", {format = "json"})%s:key_by("k")
 local rows = events:latest():filter(|_, r| -> not r.gone)
 rows:alert { when = "open", since = "paid", hold = limit }:to_files("late")
+rows:alert { when = |r, k| -> r.open and mill.passed(r.paid + limit(r, k)) }:to_files("passed")
 events:alert { silent_after = limit }:to_files("quiet")
 return job
 """
@@ -54,12 +55,13 @@ class World:
             found ^= {row["key"]}
         return sorted(found)
 
-    def check(self, now):
-        def due(row, field):
-            return row[field] + self.limits[row["k"]] < now
+    def check(self, now, clock):
+        def due(row, field, time=now):
+            return row[field] + self.limits[row["k"]] < time
         rows = sorted(self.rows.items())
-        check_equal(self.active("late"),
-                    [k for k, row in rows if row["open"] and not row["gone"] and due(row, "paid")], "firing")
+        opened = [(k, row) for k, row in rows if row["open"] and not row["gone"]]
+        check_equal(self.active("late"), [k for k, row in opened if due(row, "paid")], "by since")
+        check_equal(self.active("passed"), [k for k, row in opened if due(row, "paid", clock)], "by passed")
         check_equal(self.active("quiet"), [k for k, row in rows if due(row, "t")], "silent")
 
 
@@ -80,7 +82,8 @@ def test_edited_limits_apply_by_the_clock(place, seed):
             world.edit(world.r.sample(KEYS, 10))
         else:
             world.write(job.now_ms() + 1000)
-        world.check(job.advance(3)["time"])
+        now = job.advance(3)["time"]
+        world.check(now, now)
 
 
 @pytest.mark.gate("1")
@@ -89,7 +92,7 @@ def test_edited_limits_apply_in_event_time(place, seed):
     world, now = World(place, seed), T0
     world.edit(KEYS)
     place.write("job.lua", SCRIPT % TIMED)
-    job = stepping.start(place, "job.lua", at="2026-01-02T00:00:00Z")
+    job = stepping.start(place, "job.lua")
     for step in range(24):
         if step % 6 == 5:
             job.kill()
@@ -100,10 +103,9 @@ def test_edited_limits_apply_in_event_time(place, seed):
         else:
             world.write(now + 1000)
             job.advance()  # a withdrawal gets the newest time of its batch
-            now += world.r.randint(2, 9) * 1000
+            now += world.r.randint(2, 7) * 1000
             place.append("in/a.json", json.dumps({"k": "clock", "t": now}) + "\n")
-        job.advance(3)
-        world.check(now)
+        world.check(now, job.advance(3)["time"])
 
 
 def test_a_time_in_the_row_follows_a_jump_of_the_clock(place):
@@ -113,3 +115,22 @@ def test_a_time_in_the_row_follows_a_jump_of_the_clock(place):
     for offset, wanted in (("+0", []), ("+1d", ["firing"]), ("+0", ["firing", "resolved"])):
         jobs.run_once(place, env=Clock(place, offset).env).exits(0)
         check_equal(list(map(json.loads, jobs.lines_out(place))), wanted, f"the rows at {offset}")
+
+
+@pytest.mark.gate
+def test_many_keys_wake_once_after_downtime_unless_a_record_came_meanwhile(place):
+    place.write("job.lua", """local mill = require "tidemill.v2"
+        local job = mill.job("job")
+        job:file_stream("in", {format = "json", max_records_per_batch = 9000}):key_by("k")
+           :alert { when = r -> mill.passed(r.due) }:map("key"):to_files("out")
+        return job""")
+    keys = range(24000)
+    place.write("in/a.json", "".join(json.dumps({"k": k, "due": T0 + 60000 + k}) + "\n" for k in keys))
+    job = stepping.start(place, "job.lua")
+    job.drain()
+    job.kill()
+    place.append("in/a.json", "".join(json.dumps({"k": k}) + "\n" for k in keys if k % 2))
+    job = stepping.start(place, "job.lua", at="2026-01-02T00:00:00Z")
+    job.drain()
+    job.advance(3)
+    check_equal(sorted(map(int, jobs.lines_out(place))), list(keys[::2]), "the keys that fire")

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local editions = require "tidemill.api.editions"
 local empty_windows = require "tidemill.operators.alerts.empty_windows"
 local field_names = require "tidemill.api.field_names"
+local following = require "tidemill.operators.alerts.following"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
@@ -14,6 +15,7 @@ local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
 local shown_rows = require "tidemill.operators.changes.shown"
 local step_names = require "tidemill.api.step_names"
+local tables = require "tidemill.api.tables"
 local time_order = require "tidemill.operators.state.time_order"
 local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
@@ -196,6 +198,8 @@ local function alert(stream, given)
    local windows = regular_windows(before)
    local node = { alert = checked, fn = checked.when, version = 1,
       other_fns = verdicts.functions_of(checked, 2),
+      review = following.review, changes_before = before.changes,
+      keys_table = tables.planned_of(given.keys),
       results_every = windows and windows.window.slide,
       judges_rows = true, goes_by_clock = not before.event,
       awaits_snapshots = awaits_snapshots(before),
@@ -286,11 +290,13 @@ return {
       local given = node.alert
       return {
          has_state = true,
-         settings = listed.add_settings(given, plan, verdicts.add_settings(given, {
+         settings = listed.add_settings(given, plan, verdicts.add_settings(node, {
             takes_values = true, is_by_time = node.is_by_time, repeat_ms = given.repeat_every,
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
             may_begin_late = true, max_outage_ms = given.max_outage,
-            awaits_snapshots = node.awaits_snapshots,
+            awaits_snapshots = node.awaits_snapshots, may_wake = node.may_wake,
+            keeps_well = node.keeps_well, reads_tables = node.reads_tables,
+            follows_tables = node.follows_tables,
             may_get_nothing = given.keys and node.event
                and empty_windows.may_give_nothing(node.input, {}) or nil,
          })),

@@ -2,6 +2,7 @@
 --- each group, as engine/operators/alerts/alert_judge.h takes them.
 local abi = require "tidemill.abi"
 local answers = require "tidemill.operators.alerts.answers"
+local clock = require "tidemill.api.clock"
 local conditions = require "tidemill.api.conditions"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
@@ -10,7 +11,7 @@ local unseen_fields = require "tidemill.api.unseen_fields"
 local M = {}
 
 local GOOD, BETWEEN, BAD = 1, 2, 3 -- enum alert_verdict
-local IS_AWAITED, HOLD, SINCE, SILENT = 1, 2, 3, 4 -- the cells after the value
+local IS_AWAITED, HOLD, SINCE, SILENT, WAKE = 1, 2, 3, 4, 5 -- the cells after the value
 local CELLS = abi.ffi.typeof("struct mill_cell *")
 
 --- The options that may be functions.
@@ -29,9 +30,11 @@ function M.functions_of(checked, first)
    return list
 end
 
----@param checked table the options of alert
----@return boolean whether a function gives more than the verdict
-local function has_answers(checked) return M.functions_of(checked, 3)[1] ~= nil end
+---@param node table
+---@return boolean whether its functions give more than the verdict
+local function has_answers(node)
+   return M.functions_of(node.alert, 3)[1] ~= nil or node.may_wake == true
+end
 
 --- Write the call of an option's function, if it is one.
 ---@param w table
@@ -80,10 +83,12 @@ local function write(w, node)
    w.may_fill = node.input.may_be_filled
    w:enter(node)
    w:add("local verdict = %d", GOOD)
-   if has_answers(node.alert) then
+   if has_answers(node) then
       w:add("local told = %s(%s, cells + g.first)", w:constant("cast", abi.ffi.cast),
          w:constant("cells_type", CELLS))
    end
+   local due = node.may_wake and w:constant("clock_due", clock.due)
+   if due then w:add("%s[0] = 1 / 0", due) end
    if node.fn then
       local may_await = type(node.alert.silent_after) == "function"
       w:add(may_await and ("if told[%d].num == 0 then"):format(IS_AWAITED) or "do")
@@ -91,6 +96,7 @@ local function write(w, node)
       w:add("end")
    end
    write_answer(w, node, "silent_after", SILENT, node.alert.forget_after, node.results_every)
+   if due then w:add("told[%d].num = %s[0]", WAKE, due) end
    w:add("g.left = verdict")
 end
 
@@ -111,13 +117,14 @@ function M.head(node)
 end
 
 --- Add the stage's settings for the options that may be functions.
----@param checked table the options of alert
+---@param node table
 ---@param settings table
 ---@return table settings
-function M.add_settings(checked, settings)
+function M.add_settings(node, settings)
+   local checked = node.alert
    local function ms_of(given) return type(given) == "number" and given or nil end
    settings.has_functions = M.functions_of(checked)[1] ~= nil
-   settings.has_answers = has_answers(checked) or nil
+   settings.has_answers = has_answers(node) or nil
    settings.hold_ms, settings.silent_ms = ms_of(checked.hold), ms_of(checked.silent_after)
    settings.asks_hold = type(checked.hold) == "function" or nil
    settings.asks_silence = type(checked.silent_after) == "function" or nil
