@@ -387,13 +387,14 @@ static bool shards_rest(const struct stages *s, const struct stage_task *common)
     const struct graph_stage *g = &s->job->graph->stages[common->stage];
     const struct stage_ops *ops = stage_ops_of(g);
     if (s->exchange == NULL) {
-        return ops->is_idle(g, common);
+        return ops->is_idle(g, common) && !ledgers_want_settling(s->job->graph, common);
     }
     uint32_t shards = shards_of(s, common->stage);
     FOR_EACH_SHARD (shard, shards) {
         struct stage_task t = task_of_shard(s, common, shard);
         t.ignored_shards = ~(1u << shard);
-        if (t.initial_count > 0 || !ops->is_idle(g, &t)) {
+        if (t.initial_count > 0 || !ops->is_idle(g, &t) ||
+            ledgers_want_settling(s->job->graph, &t)) {
             return false;
         }
     }

@@ -246,6 +246,46 @@ bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t)
     return false;
 }
 
+/* Damage counts as such a row: the stage meets it again, and reports it. */
+static bool has_rows_to_settle(const struct graph *g, const struct graph_ledger *l,
+                               const struct stage_task *t)
+{
+    char bounds[2][LEDGER_PREFIX_BYTES + sizeof(uint64_t)];
+    struct ledger_note note;
+    ledger_prefix(bounds[0], t->operator_numbers[l->reader], t->shard, l->slot);
+    if (ledger_note_read(t->store, bounds[0], &note, NULL) != 0) {
+        return true;
+    }
+    uint64_t until_ms = note.entries > 0 ? ledger_settled_until(g, t) : 0;
+    if (until_ms <= note.settled_ms) {
+        return false;
+    }
+    memcpy(bounds[1], bounds[0], LEDGER_PREFIX_BYTES);
+    bytes_put_u64(bounds[0] + LEDGER_PREFIX_BYTES, note.settled_ms + 1);
+    bytes_put_u64(bounds[1] + LEDGER_PREFIX_BYTES, until_ms + 1);
+    return store_has_any(t->store, STORE_STATE, (struct slice){bounds[0], sizeof bounds[0]},
+                         (struct slice){bounds[1], sizeof bounds[1]}, NULL) != 0;
+}
+
+bool ledgers_want_settling(const struct graph *g, const struct stage_task *t)
+{
+    for (uint32_t i = 0; i < g->ledger_count && t->is_due; i++) {
+        const struct graph_ledger *l = &g->ledgers[i];
+        if (!l->has_windows || !graph_ledger_is_of(g, i, t->stage) ||
+            !settings_flag(&g->stages[l->reader].settings, "drops_final_rows")) {
+            continue;
+        }
+        FOR_EACH_SHARD (shard, ~t->ignored_shards) {
+            struct stage_task own = *t;
+            own.shard = shard;
+            if (has_rows_to_settle(g, l, &own)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 struct ledger_note ledgers_measure(struct store *s, uint16_t reader, uint32_t shards)
 {
     struct ledger_note sum = {0};

@@ -84,6 +84,9 @@ uint64_t ledger_settled_until(const struct graph *g, const struct stage_task *t)
 /** Whether a ledger of the task's stage is stale or inherits in a shard that is not ignored, or
  * cannot be read. */
 bool ledgers_want_refresh(const struct graph *g, const struct stage_task *t);
+/** Whether the task's stage has rows to settle for a reader with the setting `drops_final_rows`, in
+ * a shard that is not ignored. It does so in the epoch after their windows have expired. */
+bool ledgers_want_settling(const struct graph *g, const struct stage_task *t);
 
 /** Add up the `entries` and `bytes` of an operator's ledgers. @param shards  a bit for each */
 struct ledger_note ledgers_measure(struct store *s, uint16_t reader, uint32_t shards);
