@@ -14,6 +14,7 @@
 void cluster_run_events(void);
 /** The same, with a random graph of changing rows. */
 void cluster_run_changes(void);
+void cluster_run_following(void);
 /** For the brokers, before the first fiber. */
 void cluster_open_brokers(uint64_t seed, enum trace_level level);
 

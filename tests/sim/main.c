@@ -1,7 +1,7 @@
 /*
  * The simulation (docs/internals/simulation.md).
  *
- *     sim [-v | -vv] [-m MUTANT] KIND SEED [COUNT]     KIND: job, cluster, changes or copies
+ *     sim [-v | -vv] [-m MUTANT] KIND SEED [COUNT]     KIND: a name in `kinds`
  *     sim [-v] [-m MUTANT] job FILE                    a case that a failure has left
  *     sim -M KIND                                      each mutant of the kind must be found
  */
@@ -44,6 +44,7 @@ static const struct kind {
      {0, COUNT_power_cuts},
      {MUTANT_NO_GENERATION, MUTANT_FRESH_IS_ENDED}},
     {"changes", cluster_run_changes, {0, COUNT_power_cuts}, {0, 0}},
+    {"following", cluster_run_following, {0, COUNT_power_cuts}, {0, 0}},
     {"copies", copies_run, {0, 0}, {0, 0}},
 };
 
@@ -272,10 +273,11 @@ int main(int argc, char **argv)
     kind = find_kind(argv[optind]);
     const char *first = kind == NULL ? NULL : argv[optind + 1];
     if (kind == NULL || (first == NULL) != tries_mutants || mutant == MUTANT_COUNT) {
-        fputs("usage: sim [-v | -vv] [-m MUTANT] job|cluster|changes|copies SEED [COUNT]\n"
-              "       sim [-v] [-m MUTANT] job FILE\n"
-              "       sim -M job|cluster\n",
-              stderr);
+        fputs(
+            "usage: sim [-v | -vv] [-m MUTANT] job|cluster|changes|following|copies SEED [COUNT]\n"
+            "       sim [-v] [-m MUTANT] job FILE\n"
+            "       sim -M job|cluster\n",
+            stderr);
         return 2;
     }
     open_parent();

@@ -43,6 +43,12 @@ def test_simulated_clusters_of_changing_rows_are_right(run_tests, first, count):
 
 
 @pytest.mark.parametrize("first, count", [
+    pytest.param(1, 5, marks=pytest.mark.gate), (6, 95), (FRESH_SEED, 5), *slow(101, 1001, 900)])
+def test_their_rows_follow_the_clock_and_a_side_table(run_tests, first, count):
+    run_tests(*SIMULATE, "following", first, count)
+
+
+@pytest.mark.parametrize("first, count", [
     pytest.param(1, 300, marks=pytest.mark.quick), (301, 700), (FRESH_SEED, 300),
     *slow(1001, 20_001, 9500)])
 def test_copies_of_a_data_directory_lose_no_row_silently(run_tests, first, count):

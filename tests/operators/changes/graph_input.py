@@ -18,6 +18,8 @@ import statistics
 
 DELAY_MS = 2000
 LATE_MS = 3000
+START_MS = 1767225600000  # stepping.START
+DUE_STEPS, DUE_STEP_MS = 97, 500  # the times that rows wait for, after the start
 LOOKED_UP = {0: 5, 1: 70, 3: 11, 4: 200}
 
 
@@ -45,18 +47,21 @@ class Input:
     def __init__(self, seed, keys):
         self.random, self.keys = random.Random(f"input {seed}"), keys
         self.tick_ms, self.count = 100_050, 0
+        self.clock_ms = START_MS
         self.db = sqlite3.connect(":memory:")
         self.db.create_aggregate("exact_sum", 1, Collected)
         self.db.create_aggregate("stddev", 1, Deviation)
         self.db.executescript("CREATE TABLE input (n INTEGER PRIMARY KEY, s, k, x, t);"
                               "CREATE INDEX tables ON input (s);"
+                              "CREATE TABLE factors (id INTEGER PRIMARY KEY, y);"
                               "CREATE TABLE steps (i); INSERT INTO steps VALUES (0), (1), (2), (3)")
         write_looked_up(self.db)
 
     def answer(self, sql, has_ended=False):
         """@return how often each row is in the result"""
         reached = self.tick_ms - DELAY_MS  # the end of the input closes windows, but ends no ttl
-        times = {"reached": reached, "watermark": math.inf if has_ended else reached}
+        times = {"reached": reached, "watermark": math.inf if has_ended else reached,
+                 "now": self.clock_ms - START_MS}
         return collections.Counter(self.db.execute(sql, times))
 
     def note(self, table, key, x, time_ms):
@@ -97,6 +102,14 @@ class Input:
             x = None if is_deleted else pick.randrange(pick.choice([4, 200]))
             records.append(self.record(table, key, x, time_ms))
         return self.end_batch(records, step_ms)
+
+    def edit_factors(self):
+        """@return the new text of the side table"""
+        ids = self.random.sample(range(7), self.random.randint(1, 7))
+        rows = [(number, self.random.randint(0, 4)) for number in ids]
+        self.db.execute("DELETE FROM factors")
+        self.db.executemany("INSERT INTO factors VALUES (?, ?)", rows)
+        return "id,y\n" + "".join(f"{number},{y}\n" for number, y in rows)
 
     def withdraw_all(self):
         """@return the lines of a batch that deletes each key"""

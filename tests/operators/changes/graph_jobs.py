@@ -1,14 +1,17 @@
 """Runs many graphs of graphs.py as one job, and compares its outputs with SQLite after each batch.
 
-Between batches the job is stopped, killed, or gets the next version of its script.
+Between batches the job is stopped, killed, or gets the next version of its script. A job that
+`follows` also has its side table edited, and is down for a while.
 """
 import collections
 import contextlib
+import datetime
 import itertools
 import json
 import os
 import random
 import sqlite3
+import time
 
 import graph_input
 import graphs
@@ -76,7 +79,8 @@ class Job:
     """The job of a seed. With an odd one, no state may be left in the end.
     @param only: the number of the one graph to run"""
 
-    def __init__(self, place, seed, only=None, keys=None):
+    def __init__(self, place, seed, only=None, keys=None, follows=False):
+        self.follows = follows
         self.place, self.seed, self.can_empty = place, seed, seed % 2 == 1
         self.random = random.Random(f"job {seed}")
         self.input = graph_input.Input(seed, keys or (200 if seed % 3 == 0 else 20))
@@ -86,7 +90,8 @@ class Job:
         self.failures = {}  # number of a graph -> text
 
     def graph(self, number, version):
-        return graphs.Graph(f"g{number}", f"{self.seed}.{number}", version, self.can_empty)
+        return graphs.Graph(f"g{number}", f"{self.seed}.{number}", version, self.can_empty,
+                            follows=self.follows)
 
     def fitting(self):
         stages = itertools.accumulate(self.graph(n, 0).stages for n in itertools.count())
@@ -99,6 +104,9 @@ class Job:
 
     def start(self, **options):
         workers = self.random.choice([1, 2, 3])
+        if self.follows and self.seed % 4 < 2:  # a correction takes several batches
+            options["program"] = harness.DEBUG
+            options["env"] = options.get("env", {}) | {"TIDEMILL_TEST_CORRECTED": "2"}
         self.job = stepping.start(self.place, "--data", "data", "--option", f"workers={workers}",
                                   "job.lua", **options)
 
@@ -131,7 +139,38 @@ class Job:
         self.write_next_version()
         self.place.run("reload", "--data", "data").exits(0)
 
+    def replace_table(self):
+        self.place.write("factors.new", self.input.edit_factors())
+        os.rename(self.place / "factors.new", self.place / "factors.csv")
+
+    def edit(self):
+        self.replace_table()
+        self.job.advance(2)  # the file must stand still between two batches
+
+    def edit_twice(self):
+        """The first correction may still be under way."""
+        self.edit()
+        self.random.choice([self.nothing, self.kill, self.reload])()
+        self.edit()
+
+    def edit_while_down(self):
+        self.job.kill()
+        self.replace_table()
+        self.start()
+
+    def come_back_later(self, seconds=None):
+        later = self.job.now_ms() / 1000 + (seconds or self.random.randint(2, 9))
+        self.job.kill()
+        self.start(at=datetime.datetime.fromtimestamp(later, datetime.UTC).strftime("%FT%TZ"))
+
+    def outlast_all_times(self):
+        self.come_back_later(graph_input.DUE_STEPS * graph_input.DUE_STEP_MS // 1000 + 1)
+
     # --- batches
+
+    def is_correcting(self):
+        operators = self.job.ask("stats")["operators"]
+        return any(operator.get("reruns", {}).get("correcting") for operator in operators)
 
     def compare(self, number, view, is_calm, has_ended):
         if view.name not in self.tables:
@@ -160,6 +199,7 @@ class Job:
         self.job.stop()
         self.place.append("in/feed.json", lines)
         self.place.run("run", "--once", "--data", "data", "job.lua").exits(0).says_not(r"\d late")
+        self.input.clock_ms = time.time() * 1000
         self.compare_all(is_calm=True, has_ended=True)
 
     def batch(self, lines, event, is_calm=False):
@@ -169,6 +209,9 @@ class Job:
         answer = self.job.advance()
         check(not answer["late"] and not answer["failed"] and not answer["unread"], "{}\n{}",
               answer, self.job.err()[-3000:])
+        while self.follows and self.is_correcting():
+            answer = self.job.advance()
+        self.input.clock_ms = answer["time"]
         self.compare_all(is_calm)
 
     def check_no_state(self):
@@ -183,12 +226,18 @@ class Job:
             graph_input.write_looked_up(db)
         self.place.write("in/feed.json", "")
         self.write_next_version()
+        if self.follows:
+            self.replace_table()
         self.start()
         events = [self.kill, self.kill_in_batch, self.start_changed, self.reload, self.reload]
         events += [self.nothing] * (BATCHES - 1 - len(events))
+        if self.follows:
+            events += [self.edit, self.edit_twice, self.edit_while_down, self.come_back_later]
         self.random.shuffle(events)
         for event in [self.nothing, *events]:
             self.batch(self.input.batch(), event)
+        if self.follows:
+            self.batch(self.input.batch(), self.outlast_all_times)
         if self.random.random() < 0.5:
             self.run_once(self.input.batch())
             self.batch(self.input.pause(), self.start)

@@ -6,13 +6,14 @@
 
 Each stream has pairs of whole numbers. In SQL it has the columns k, x, t (the time, or 0), ws and
 we (the window, or 0), and o, by which rows of one time are ordered. The versions of a graph differ
-in what a reload may change: functions, aggregates, and the number of readers.
+in what a reload may change: functions, aggregates, and the number of readers. A graph that `follows`
+also has functions that ask the clock, and that read the side table `factors`.
 """
 import dataclasses
 import random
 
 import graph_aggregates
-from graph_input import DELAY_MS
+from graph_input import DELAY_MS, DUE_STEPS, DUE_STEP_MS, START_MS
 
 OPERATORS_MAX = 5
 OUTPUTS = ("changes", "latest", "sqlite", "alert")
@@ -34,6 +35,23 @@ end
 timed:filter(function() return false end):to_stdout()
 """.replace("DELAY", str(DELAY_MS))
 
+FOLLOWING = f"""local factors = mill.table("factors.csv", {{ key = "id", corrects = true,
+   types = {{ id = "number", y = "number" }} }})
+local function factor(n) return factors[n % 7] and factors[n % 7].y or 1 end
+local function passed(n)
+   return mill.passed(n % 11 > 0 and {START_MS} + n % {DUE_STEPS} * {DUE_STEP_MS} or nil)
+end
+"""
+
+
+def passed(n):
+    """In SQL, as the script's function of that name."""
+    return f"(({n}) % 11 > 0 AND ({n}) % {DUE_STEPS} * {DUE_STEP_MS} <= :now)"
+
+
+def factor(n):
+    return f"coalesce((SELECT y FROM factors WHERE id = ({n}) % 7), 1)"
+
 
 @dataclasses.dataclass(frozen=True)
 class Stream:
@@ -47,6 +65,7 @@ class Stream:
     ends_with_window: bool = False  # no row changes behind the watermark
     can_refresh: bool = True  # no row has expired or was an event
     has_events: bool = False  # from a union; latest() refuses them
+    is_lasting: bool = True  # no row ever becomes final
     is_large: bool = False  # a join has multiplied its rows
 
 
@@ -63,7 +82,8 @@ class Graph:
     """@param can_empty: take only what keeps no state once all input is withdrawn
     @param without: names of operators and outputs to leave out"""
 
-    def __init__(self, name, seed, version=0, can_empty=False, without=()):
+    def __init__(self, name, seed, version=0, can_empty=False, without=(), follows=False):
+        self.follows = follows
         self.name, self.version, self.can_empty, self.without = name, version, can_empty, without
         self.random = random.Random(f"graph {seed}")
         self.lines, self.queries, self.views, self.used = [], [], [], set()
@@ -140,7 +160,7 @@ class Graph:
 
     def events(self, name, is_timed=True):
         like = Stream(changes=False, is_timed=is_timed, is_unique=False, is_released=True,
-                      can_refresh=False, ends_with_window=True)
+                      can_refresh=False, ends_with_window=True, is_lasting=False)
         return self.add(like, f'pairs_of({"timed" if is_timed else "untimed"}, "{name}")',
                         f"SELECT k, x, {'t' if is_timed else 0}, 0, 0, n FROM input "
                         f"WHERE s = '{name}'")
@@ -163,7 +183,12 @@ class Graph:
 
     def operator(self, s):
         has_panes = bool(s.window) and s.window[0] != "session"
+        asks = self.follows and s.is_lasting and not s.has_events
+        reads = asks or self.follows and s.can_refresh
         return self.pick([
+            (self.between_times, 5 * asks), (self.keyed_by_time, 4 * asks),
+            (self.counted_in_time, 3 * asks), (self.with_factor, 8 * reads),
+            (self.stamp, 2 * (self.follows and not s.has_events)),
             (self.map_values, 1), (self.filter, 3), (self.flat_map, 1), (self.key_by, 2),
             (self.map_keys, 2), (self.union, 2), (self.regrouped, 4), (self.window, 6 * s.is_timed),
             (self.by_window, 4 * has_panes), (self.top_keys, 2 * (has_panes or not s.window)),
@@ -199,6 +224,36 @@ class Graph:
         return self.add(s, f"IN:map_keys(function(k, x) return {key} end)",
                         f"SELECT {key}, x, t, ws, we, o FROM IN", is_unique=False)
 
+    def between_times(self, s):
+        begin, end = f"x * {self.knob(s, 1, 3)} + k", f"x + k * 5 + {self.knob(s, 0, 40)}"
+        return self.add(
+            s, f"IN:filter(function(k, x) return passed({begin}) ~= passed({end}) end)",
+            f"SELECT * FROM IN WHERE {passed(begin)} != {passed(end)}", is_released=False)
+
+    def keyed_by_time(self, s):
+        return self.add(
+            s, "IN:map_keys(function(k, x) return passed(x * 7 + k) and k % 3 or factor(x) end)",
+            f"SELECT iif({passed('x * 7 + k')}, k % 3, {factor('x')}), x, t, ws, we, o FROM IN",
+            is_unique=False, is_released=False)
+
+    def counted_in_time(self, s):
+        s = self.with_few_keys(s)
+        return self.add(
+            s, "IN:running():sum(function(x) return passed(x * 3) and factor(x) or x end)NAMED",
+            f"""SELECT k, sum(iif({passed('x * 3')}, {factor('x')}, x)), max(t), 0, 0, {KEY_ORDER}
+            FROM IN GROUP BY k""", 1, is_unique=True, is_ordered=True, window=(),
+            ends_with_window=False)
+
+    def with_factor(self, s):
+        n = self.knob(s, "k", "x", "k + x")
+        return self.add(s, f"IN:map_values(function(x, k) return x * factor({n}) % 1009 end)",
+                        f"SELECT k, x * {factor(n)} % 1009, t, ws, we, o FROM IN", is_released=False)
+
+    def stamp(self, s):
+        return self.add(
+            s, 'IN:map_values(function(x) return { x = x } end):stamp("at")NAMED:map_values("x")',
+            "SELECT * FROM IN", 2, is_ordered=False, is_released=False)
+
     def union(self, s):
         """With a branch of the same stream, with a table, or with events."""
         kind = 0 if s.window else self.random.randrange(2 if self.can_empty else 3)
@@ -208,6 +263,7 @@ class Graph:
                         f"SELECT * FROM IN UNION ALL SELECT * FROM {other.name}",
                         is_unique=False, is_ordered=False, has_events=s.has_events or kind == 2,
                         is_released=s.is_released and other.is_released,
+                        is_lasting=s.is_lasting and other.is_lasting,
                         ends_with_window=s.ends_with_window and other.ends_with_window,
                         can_refresh=s.can_refresh and other.can_refresh)
 
@@ -235,7 +291,7 @@ class Graph:
 
     def running(self, s):
         return self.aggregate(s, "running()", "SELECT k, x, t, 0 AS ws, 0 AS we, o FROM IN",
-                              "max(t)", window=(), ends_with_window=False)
+                              "max(t)", window=(), ends_with_window=False, is_lasting=True)
 
     def with_few_keys(self, s):
         return self.map_keys(s) if s.is_unique and self.random.random() < 0.8 else s
@@ -304,6 +360,7 @@ class Graph:
         return self.add(s, "IN:latest()NAMED",
                         f"SELECT k, x, max(t), ws, we, {KEY_ORDER} FROM IN GROUP BY k, ws, we", 1,
                         is_unique=True, is_ordered=True, is_released=False,
+                        is_lasting=s.is_lasting or not s.window,
                         ends_with_window=s.ends_with_window and bool(s.window))
 
     def latest(self, s):
@@ -331,6 +388,7 @@ class Graph:
                 ON l.k = r.k {'AND l.we = r.we' if both else ''}""", 1,
             is_timed=left.is_timed or right.is_timed, window=left.window or right.window,
             is_unique=left.is_unique and right.is_unique, is_ordered=False, is_released=False,
+            is_lasting=left.is_lasting or not both,
             can_refresh=left.can_refresh and right.can_refresh, **changed)
 
     def join(self, s):
@@ -381,4 +439,4 @@ def script(graphs, options="", source='job:file_stream("in", { format = "json" }
     """@return the text of a job that has all the graphs"""
     lines = [line for graph in graphs for line in graph.lines]
     return PRELUDE.replace("OPTIONS", options).replace("SOURCE", source) \
-        + "local s = {}\n" + "\n".join(lines) + "\nreturn job\n"
+        + FOLLOWING * any(graph.follows for graph in graphs) + "local s = {}\n" + "\n".join(lines) + "\nreturn job\n"

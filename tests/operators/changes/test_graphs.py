@@ -16,10 +16,9 @@ def number_in(variable):
     return int(os.environ[variable]) if variable in os.environ else None
 
 
-@pytest.mark.part("model")
-@pytest.mark.seeds(gate=1, full=7, slow=85)
-def test_graphs_of_changing_rows_equal_sql(place, seed, record_property):
-    job = graph_jobs.Job(place, seed, number_in("TIDEMILL_TEST_GRAPH"), number_in("TIDEMILL_TEST_KEYS"))
+def check_graphs(place, seed, record_property, follows):
+    job = graph_jobs.Job(place, seed, number_in("TIDEMILL_TEST_GRAPH"), number_in("TIDEMILL_TEST_KEYS"),
+                         follows)
     try:
         job.run()
     except (Wrong, EOFError, OSError) as why:
@@ -27,3 +26,15 @@ def test_graphs_of_changing_rows_equal_sql(place, seed, record_property):
         raise
     check(not job.failures, "\n".join(f"graph {number}: {text}" for number, text in job.failures.items()))
     record_property("passed", len(job.numbers))
+
+
+@pytest.mark.part("model")
+@pytest.mark.seeds(gate=1, full=7, slow=85)
+def test_graphs_of_changing_rows_equal_sql(place, seed, record_property):
+    check_graphs(place, seed, record_property, follows=False)
+
+
+@pytest.mark.part("model")
+@pytest.mark.seeds(gate=1, full=7, slow=85)
+def test_they_follow_a_moving_clock_and_an_edited_table(place, seed, record_property):
+    check_graphs(place, seed, record_property, follows=True)

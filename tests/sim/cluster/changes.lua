@@ -1,6 +1,7 @@
 --- The input of a random graph of changing rows, and the table that SQLite says it must give.
---- changes_model.c calls it with a seed, the number of partitions, and this folder.
-local seed, partition_count, folder = ...
+--- changes_model.c calls it with a seed, the number of partitions, this folder, and whether the
+--- graph follows the clock and a side table.
+local seed, partition_count, folder, follows = ...
 
 local ffi = require "ffi"
 
@@ -21,7 +22,7 @@ local sqlite = ffi.load("libsqlite3.so.0")
 
 math.randomseed(seed)
 
-local graph = dofile(folder .. "/graphs.lua").make()
+local graph = dofile(folder .. "/graphs.lua").make(follows)
 local key_count = random(30)
 local handle = ffi.new("void *[1]")
 assert(sqlite.sqlite3_open(":memory:", handle) == 0)
@@ -52,7 +53,35 @@ query "CREATE TABLE log (name, id, v, t, place)"
 query [[CREATE VIEW current AS SELECT * FROM
    (SELECT name, id, v, t, max(place) FROM log GROUP BY name, id) WHERE v IS NOT NULL]]
 
+query "CREATE TABLE factors (id INTEGER PRIMARY KEY, y)"
+
+local edit_count, clock_s = 0, 0
+
+--- Replace the side table. Each version has another size, since file times are real ones.
+local function edit_factors()
+   local lines = { "id,y,note" }
+   edit_count = edit_count + 1
+   query "DELETE FROM factors"
+   for id = 0, 6 do
+      local y = random(0, 4)
+      lines[#lines + 1] = ("%d,%d,%s"):format(id, y, ("x"):rep(edit_count))
+      query(("INSERT INTO factors VALUES (%d, %d)"):format(id, y))
+   end
+   local file = assert(io.open("factors.new", "w"))
+   assert(file:write(table.concat(lines, "\n"), "\n"))
+   assert(file:close() and os.rename("factors.new", "factors.csv"))
+end
+
+if follows then edit_factors() end
+
 local M = {}
+
+--- A clock before all times that rows wait for, between the near and the far ones, or after all.
+---@return number seconds ahead of the simulation's
+function M.choose_clock()
+   clock_s = ({ -5000, 5000, 5000, 50000 })[random(4)]
+   return clock_s
+end
 
 ---@return string
 function M.script()
@@ -72,6 +101,7 @@ function M.describe() return graph.lua end
 ---@return string message
 ---@return integer partition
 function M.change(n)
+   if follows and random(25) == 1 then edit_factors() end
    local name, ahead = random(3) == 1 and "b" or "a", random(0, 18)
    local id = random(key_count) + math.floor(n / 8) -- old keys rest, so no change mends a fault
    local v, ms = random(5) > 1 and random(0, 99), BEGIN_MS + (n + ahead) * STEP_MS + ahead
@@ -96,7 +126,7 @@ function M.take(key, value) shown[key] = value end
 ---@param form integer of the script that runs
 ---@return string? difference
 function M.compare(form)
-   answers[form] = answers[form] or query((graph.sql:gsub(":form", form)))
+   answers[form] = answers[form] or query((graph.sql:gsub(":form", form):gsub(":clock", clock_s)))
    local least -- so that the text does not depend on the order of a table
    local function differs(key)
       local values = answers[form][key]

@@ -56,9 +56,8 @@ static void tick(uint32_t step)
     }
 }
 
-static char *open_model(const struct script *first)
+static char *open_graph(bool follows)
 {
-    (void)first;
     partition_count = 1 + random_below(PARTITIONS_MAX);
     fake_kafka_create_topic("in", (int32_t)partition_count, false);
     fake_kafka_create_topic("out", 1, false);
@@ -72,10 +71,28 @@ static char *open_model(const struct script *first)
     lua_pushnumber(L, random_below(UINT32_MAX));
     lua_pushnumber(L, partition_count);
     lua_pushstring(L, SIM_FOLDER "/cluster");
-    check_call(lua_pcall(L, 3, 1, 0));
+    lua_pushboolean(L, follows);
+    check_call(lua_pcall(L, 4, 1, 0));
     trace("the graph:\n%s", call("describe", 0));
     tick(0); /* an empty partition holds no watermark back */
     return memory_text(call("script", 0));
+}
+
+static char *open_model(const struct script *first)
+{
+    (void)first;
+    return open_graph(false);
+}
+
+static char *open_following(const struct script *first)
+{
+    (void)first;
+    return open_graph(true);
+}
+
+static int64_t choose_clock(void)
+{
+    return strtoll(call("choose_clock", 0), NULL, 10) * SECOND;
 }
 
 static void feed(void)
@@ -116,4 +133,8 @@ static char *find_missing(const struct script *running)
 
 const struct model changes_model = {
     open_model, feed, end_input, count_events, read_rows, find_missing, .must_rest = true,
+};
+
+const struct model following_model = {
+    open_following, feed, end_input, count_events, read_rows, find_missing, true, choose_clock,
 };

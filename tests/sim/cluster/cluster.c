@@ -9,7 +9,8 @@
 
 /* A transaction that nobody ends takes 30 s to time out, and a stuck client three sessions. */
 #define RECOVERY_US (90 * SECOND)
-#define REST_US     (4 * SECOND) /* four of the longest batches */
+#define JUMP_US     (15 * SECOND) /* until the batch time follows a jump of the clock */
+#define REST_US     (4 * SECOND)  /* four of the longest batches */
 
 const struct model *model;
 
@@ -137,6 +138,14 @@ static void stop_cluster(void)
     }
 }
 
+static void set_clocks(int64_t ahead_us)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        instances[i].machine.clock_ahead_us = ahead_us;
+    }
+    fiber_sleep(JUMP_US);
+}
+
 static void run(const struct model *chosen)
 {
     pthread_t feeder;
@@ -155,6 +164,9 @@ static void run(const struct model *chosen)
     }
     fiber_sleep(SECOND);
     is_fed = false;
+    if (model->choose_clock != NULL) {
+        set_clocks(model->choose_clock());
+    }
     model->end_input();
     wait_for(find_missing);
     outcome->recovery_us = now_us() - ended_us;
@@ -173,6 +185,11 @@ void cluster_run_events(void)
 void cluster_run_changes(void)
 {
     run(&changes_model);
+}
+
+void cluster_run_following(void)
+{
+    run(&following_model);
 }
 
 static uint32_t process_id(void)

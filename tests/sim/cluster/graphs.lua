@@ -167,6 +167,35 @@ function operators.join(g, s)
          :format(join[2]) .. "ON l.k = r.k", s.is_timed and other.is_timed)
 end
 
+--- The seconds after the machines' boot that rows wait for: near ones, far ones, and none.
+local FOLLOWING = [[
+local factors = mill.table("factors.csv", { key = "id", corrects = true,
+   types = { id = "number", y = "number" } })
+local function passed(n)
+   return mill.passed(n % 5 > 0 and (1800000000 + (n % 5 == 1 and 20000 or n % 40)) * 1000 or nil)
+end]]
+
+local function passed(n)
+   return ("((%s) %% 5 > 0 AND iif((%s) %% 5 = 1, 20000, 0) < :clock)"):format(n, n)
+end
+
+function operators.between_times(g, s)
+   return add(g, { s }, "$1:filter(function(k, v) return passed(v + form) == passed(k) end)",
+      ("SELECT * FROM $1 WHERE %s = %s"):format(passed "v + :form", passed "k"), s.is_timed)
+end
+
+function operators.by_time(g, s)
+   return add(g, { s }, "$1:map_values(function(v, k) return passed(k + v) and v + 1 or v end)",
+      ("SELECT k, v + %s, t FROM $1"):format(passed "k + v"), s.is_timed)
+end
+
+function operators.with_factor(g, s)
+   return add(g, { s }, "$1:map_values(function(v) return v * factors[v % 7].y % 101 end)",
+      "SELECT k, v * y % 101, t FROM $1 JOIN factors ON id = v % 7", s.is_timed)
+end
+
+local FOLLOWERS = { "between_times", "by_time", "with_factor" }
+
 local CHOICES = {
    "filter", "map", "flat_map", "key_by", "union", "running", "running", "top_keys", "window",
    "window", "join", "join",
@@ -177,16 +206,19 @@ local TARGET_KEYS = { -- in Lua and in SQL
 }
 
 --- Make a graph with math.random.
+---@param follows boolean whether it has functions that ask the clock or read a side table
 ---@return table graph `lua`: statements; `sql`: a query of the keys and values that the output
 ---   may show, from the tables `log` and `current`; `is_timed`: whether the sources have event time
-function M.make()
+function M.make(follows)
    local g = { streams = {}, sources = {}, lua = {}, sql = {}, is_timed = random(3) > 1 }
+   if follows then g.lua[1] = FOLLOWING end
    local last = source(g, "a")
    for _ = 1, random(OPERATORS_MAX) do
       local stream
       repeat stream = operators[pick(CHOICES)](g, last) until stream
-      last = stream
+      last = follows and random(3) > 1 and operators[pick(FOLLOWERS)](g, stream) or stream
    end
+   if follows then last = operators[pick(FOLLOWERS)](g, last) end
    local key = pick(TARGET_KEYS)
    table.insert(g.lua, ("write(%s, function(k, v) return %s end)"):format(last.name, key[1]))
    return {

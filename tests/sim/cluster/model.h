@@ -20,10 +20,13 @@ struct model {
     char *(*find_missing)(const struct script *running);
     /** Its rows may be right only by chance until the cluster makes no more transactions. */
     bool must_rest;
+    /** After the faults. @return how far all machines' clocks are to be ahead. May be NULL */
+    int64_t (*choose_clock)(void);
 };
 
-extern const struct model events_model;  /**< job.lua */
-extern const struct model changes_model; /**< a random graph of changing rows */
+extern const struct model events_model;    /**< job.lua */
+extern const struct model changes_model;   /**< a random graph of changing rows */
+extern const struct model following_model; /**< ...that follow the clock and a side table */
 
 /** The one in use. */
 extern const struct model *model;
