@@ -45,7 +45,7 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
     check(before == NULL || driver_is_between_epochs(before));
     const struct epoch_record *r = &d->job->data->last;
     d->last = (struct epoch_last){r->number, r->time_ms, r->clock_ms, 0};
-    if (job_has_manual_clock(d->job)) {
+    if (job_has_manual_clock(d->job) || d->job->options.has_start) {
         start_manual_clock(d);
     }
     if (before != NULL) {

@@ -90,7 +90,7 @@ struct job_options {
     uint64_t withdrawn_since; /**< ...which began with this epoch; 0: as its version says */
     bool keep_open;           /**< windows that are open at the end of the input stay so */
     bool cut_by_time;         /**< with bounded input: keep the interval (--cut time) */
-    bool has_start;           /**< with a manual clock: time does not begin before... */
+    bool has_start;           /**< with a clock of its own: time does not begin before... */
     int64_t start_ms;         /**< ...this time (--clock-start) */
     bool jit_off;
     bool trace; /**< hosts note what LuaJIT compiles (explain) */

@@ -76,7 +76,7 @@ function M.add(mill, spec)
    ---@param ms number
    ---@return boolean
    local function ask(name, ms)
-      if not spec.is_running and not spec.steps then
+      if not (spec.is_running or spec.is_prompt or rawget(mill, "shown_job")) then
          options.fail("mill.%s: its answer changes, so call it inside an operator's function, not "
             .. "while the script is loaded", name)
       end

@@ -176,7 +176,7 @@ function M.new(given, jit_off, allow, attached, edition)
    local given_workers = spec.overrides.workers
    for name, value in pairs(OVERRIDES) do spec.overrides[name] = spec.overrides[name] or value end
    spec.modules, spec.read_file = spec.modules or {}, launch_module.read_file
-   spec.time_ms = spec.time_ms or os.time() * 1000
+   spec.time_ms, spec.is_prompt = spec.time_ms or os.time() * 1000, true
    local begin, returned = tokens.split_return(spec.text)
    if not returned then
       error(("%s: the script must end with `return job`"):format(spec.path), 0)
@@ -189,6 +189,7 @@ function M.new(given, jit_off, allow, attached, edition)
       answers = attached and attached.answers or job_answers.new(),
    }, Playground)
    finding.in_folder(self.folder, load_script, self, spec)
+   spec.control.time_ms = spec.time_ms -- as when the entries run again, in a script
    self.session, self.first_line = session.new(self.env, self.answers), self.line
    self.node_count = #self.job.nodes
    session_commands.add(self)

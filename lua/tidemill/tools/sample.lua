@@ -194,10 +194,22 @@ local function find_received(plan)
    end
 end
 
+--- The clock of a sample begins at 0, unless its script compares times with it.
+---@param plan table
+---@return number? ms
+local function clock_start_of(plan)
+   for _, text in ipairs(plan.texts) do
+      if text:find "mill%.passed" or text:find "mill%.today" or text:find ":stamp%f[%W]" then
+         return os.time() * 1000
+      end
+   end
+end
+
 local function run(launch, plan, found, how, jit_off)
    -- Called by pcall itself, so that a message does not begin with a line of this file.
    local ok, err = pcall(launch.open, launch, {
       mode = "sample", hear_signals = true, jit_off = jit_off, show_status = how.is_whole,
+      clock_start = clock_start_of(plan),
    })
    if ok then ok, err = pcall(run_batches, launch, plan, found, how) end
    launch:close()
