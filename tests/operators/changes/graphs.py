@@ -439,4 +439,5 @@ def script(graphs, options="", source='job:file_stream("in", { format = "json" }
     """@return the text of a job that has all the graphs"""
     lines = [line for graph in graphs for line in graph.lines]
     return PRELUDE.replace("OPTIONS", options).replace("SOURCE", source) \
-        + FOLLOWING * any(graph.follows for graph in graphs) + "local s = {}\n" + "\n".join(lines) + "\nreturn job\n"
+        + FOLLOWING * any(graph.follows for graph in graphs) \
+        + "local s = {}\n" + "\n".join(lines) + "\nreturn job\n"

@@ -40,7 +40,7 @@ local stream = {
    stamp = {
       summary = "Sets a field to the time at which a row got its present value, or an event came.",
       parameters = { { "field", "string" } }, result = STREAM, is = "operator", code = "stamp",
-      example = 'orders:stamp("changed_at")', page = PAGE .. "#stamp", depends_on = "batches",
+      example = 'events:stamp("changed_at")', page = PAGE .. "#stamp", depends_on = "batches",
    },
    changes = {
       summary = "Turns changing rows into events: a record `{key =, old =, new =}` for each row "
