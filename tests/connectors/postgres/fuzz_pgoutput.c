@@ -18,7 +18,7 @@ static void write_as(const struct pg_tuple *row, struct pg_type type)
         pg_layout_add(&layout, i == 0 ? "first" : "other", 0, true);
         layout.columns[i].type = type;
     }
-    pg_write_row(&w, &(struct pg_heading){"t", 1, &layout, 0}, row);
+    pg_write_row(&w, &(struct pg_heading){"t", 1, &layout, 0, false}, row);
     if (type.form == PG_AS_STRING && !type.is_array && row->values[0].presence == PG_TEXT) {
         struct slice text = {w.lines.data, w.lines.size - 1};
         check(memchr(text.data, '\n', text.size) == NULL);

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from followed import LARGE, Database, Follower
-from harness import check_equal, wait_until
+from harness import check, check_equal, wait_until
 
 NOW = "floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint"
 JOB = """local events = job:file_stream("events", { format = "json" })
@@ -58,3 +58,47 @@ def test_events_get_the_rows_of_their_time(place, seed):
     for name, rows in wanted.items():
         check_equal(sorted(job.lines(name), key=lambda row: (row["t"], row["k"])), rows, name)
     check_equal(job.letters(), [], "the dead letters")
+
+
+ROWS = """CREATE TABLE t (id int PRIMARY KEY, changed bigint);
+    INSERT INTO t SELECT n, 1700000000000 - n FROM generate_series(1, 3000) n"""
+SMALL = 'batch = "20ms", batch_bytes = "64KiB"'
+TIMED = """local events = job:file_stream("events", { format = "json" }):event_time("t"):key_by("k")
+   local rows = db:table("t"):event_time("changed")
+   events:tumbling("1s"):count():to_files("counts") rows:changes():to_files("t")
+   """
+COUNTED = 'events:join_latest(rows):map(|_, v| -> v.right and v.right.id or 0):to_files("out")'
+
+
+def ask(place, time):
+    place.write(f"events/{time}.json", "".join(json.dumps({"t": time, "k": k}) + "\n" for k in (1, 3000)))
+
+
+@pytest.mark.parametrize("is_added", [False, True])
+def test_events_wait_for_a_snapshot_whose_times_are_in_no_order(place, is_added):
+    job = Follower(place, Database(ROWS), TIMED + COUNTED * (not is_added), SMALL)
+    if is_added:
+        ask(place, 1700000001000)
+        job.run().exits(0)
+        job.save(TIMED + COUNTED)
+    ask(place, 1700000005000)
+    said = job.run().exits(0).err
+    check_equal(sorted(job.lines("out")[-2:]), [1, 3000], f"the rows {said}")
+    check(" late" not in said, "the job warns: {}", said)
+
+
+def test_a_test_gives_the_times_of_commits(place):
+    place.write("job.lua", """local job = require("tidemill.v2").job("job")
+        local rows = job:postgres { url = "postgres://shop@127.0.0.1/shop" }:table("t"):event_time("t")
+        job:file_stream("events", { format = "json" }):named("events"):event_time("t"):key_by("k")
+           :join_latest(rows):map(|_, v| -> v.right and v.right.n or 0):to_stdout()
+        job:test("an update and a delete", function(t)
+           t:input_to("t", { 1, { t = 10, n = 1 } }, { 1, { t = 10, n = 2 }, at = 20 }, { 1, at = 30 })
+           t:input_to("events", { k = 1, t = 19 }, { k = 1, t = 20 }, { k = 1, t = 30 })
+           t:input_to("t", { 2, { t = 99 } })
+           t:input_to("events", { k = 3, t = 99 })
+           t:advance()
+           t:expect { 1, 2, 0, 0 }
+        end)
+        return job""")
+    place.run("test", "job.lua").exits(0)

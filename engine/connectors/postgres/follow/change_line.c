@@ -79,7 +79,7 @@ static void begin_line(struct pg_writer *w, const struct pg_heading *h, const ch
     ADD(&w->lines, "\",\"gen\":");
     mill_json_uint64(&w->lines, h->generation);
     if (h->at_ms > 0) {
-        ADD(&w->lines, ",\"at\":");
+        json_add_text(&w->lines, h->is_of_snapshot ? ",\"read\":" : ",\"at\":");
         mill_json_uint64(&w->lines, h->at_ms);
     }
 }
@@ -282,7 +282,8 @@ const char *pg_read_line(struct slice text, struct pg_line *line, struct buffer 
     }
     *line = (struct pg_line){.op = (enum pg_op)op.data[1]};
     line->generation = pass_digits(&c);
-    line->at_ms = pass(&c, ",\"at\":") ? pass_digits(&c) : 0;
+    line->is_of_snapshot = pass(&c, ",\"read\":");
+    line->at_ms = line->is_of_snapshot || pass(&c, ",\"at\":") ? pass_digits(&c) : 0;
     if (line->op == PG_OP_BEGIN || line->op == PG_OP_END) {
         return NULL;
     }

@@ -10,8 +10,8 @@
  *     end      it is complete: rows of earlier generations go. TRUNCATE is an empty snapshot
  *     refuse   a dead letter for a row that cannot be a record. A delete comes before it
  *
- * If join_latest reads the table, `"at":1714564800000` follows `gen`: the time of the commit, or of
- * the snapshot's beginning.
+ * If join_latest reads the table, `"at":1714564800000` follows `gen`: the time of the commit. The
+ * lines of a snapshot have the time of its beginning, as `"read"`.
  *
  * Stored in data directories. Pure. @thread any
  */
@@ -70,6 +70,7 @@ struct pg_heading {
     uint64_t generation;
     const struct pg_layout *layout;
     uint64_t at_ms; /**< 0: lines do not have it */
+    bool is_of_snapshot;
 };
 
 void pg_writer_init(struct pg_writer *w);
@@ -90,6 +91,7 @@ struct pg_line {
     enum pg_op op;
     uint64_t generation;
     uint64_t at_ms;         /**< or 0 */
+    bool is_of_snapshot;    /**< known only with at_ms */
     struct slice unchanged; /**< a JSON array; or empty */
     struct slice row;       /**< likewise an object */
 };

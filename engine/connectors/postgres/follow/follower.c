@@ -175,7 +175,7 @@ struct pg_heading pg_follower_heading(const struct pg_follower *f, uint32_t tabl
                     : last->is_open              ? pg_time_ms(last->time)
                                                  : clock_now_ms(&clock_machine);
     return (struct pg_heading){f->tables[table].name, f->position.tables[table].generation, layout,
-                               (uint64_t)at_ms};
+                               (uint64_t)at_ms, !last->is_open};
 }
 
 /* The clock keeps generations apart when a state outlives its source, as under a new slot name. */

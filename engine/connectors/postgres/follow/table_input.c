@@ -15,7 +15,8 @@
 static void add_entry_value(struct buffer *into, const struct pg_line *line, double time_ms)
 {
     bool is_time = time_ms >= 0;
-    const uint64_t numbers[] = {is_time ? (uint64_t)time_ms : line->generation, line->at_ms};
+    const uint64_t numbers[] = {is_time ? (uint64_t)time_ms : line->generation,
+                                2 * line->at_ms + line->is_of_snapshot};
     (void)!buffer_append_byte(into, CHANGE_EVENT);
     (void)!buffer_append_byte(into, is_time ? PG_ENTRY_TIME : (uint8_t)line->op);
     varint_add(into, numbers, 2);

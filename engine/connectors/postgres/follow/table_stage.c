@@ -43,7 +43,8 @@ struct table_run {
     uint32_t end_count;
     uint32_t end_capacity;
     uint64_t version_count;
-    uint64_t at_ms;      /* of the row's last line */
+    uint64_t at_ms; /* of the row's last line, like the next */
+    bool is_of_snapshot;
     uint64_t given_time; /* of its last version, as in a stored row; 0: that was a delete */
     struct buffer given; /* the text of that version */
 };
@@ -71,7 +72,9 @@ static struct pg_line read_entry(struct slice value)
     struct reader in = reader_of(value);
     struct pg_line line = {.op = (enum pg_op)reader_u8(&in)};
     line.generation = varint_read(&in);
-    line.at_ms = varint_read(&in);
+    uint64_t at = varint_read(&in);
+    line.at_ms = at / 2;
+    line.is_of_snapshot = at % 2 == 1;
     line.unchanged = change_read_string(&in);
     line.row = reader_bytes(&in, reader_left(&in));
     return line;
@@ -157,18 +160,21 @@ static int give_version(struct table_run *t, struct group *g, struct stored_row 
     }
     uint64_t time =
         is_there && row->time > t->given_time ? row->time : max_u64(t->at_ms + 1, t->given_time);
+    bool is_found = t->is_of_snapshot && t->given_time == 0;
     row->time = t->given_time = is_there ? time : 0;
     buffer_clear(&t->given);
     (void)!buffer_append(&t->given, row->text.data, row->text.size);
-    char rank[3 * 2 * sizeof(uint64_t) + 1]; /* with the clock, it still grows after an import */
+    char rank[sizeof(uint64_t) * 2 * 3 + 1]; /* with the clock, it still grows after an import */
     snprintf(rank, sizeof rank, "%012" PRIx64 "%010" PRIx64 "%010" PRIx64,
              (uint64_t)g->c->task->clock_ms, g->c->h->epoch.number, t->version_count++);
     struct mill_cell cells[] = {
         cell_bytes(MILL_STRING, slice_of(rank)),
         is_there ? cell_bytes(MILL_RECORD, row->text) : cell_of_msgpack(MSGPACK_NIL_VALUE),
     };
-    return group_give(g, &(struct group_row){.time_ms = time - 1, .cells = cells, .cell_count = 2},
-                      e);
+    return group_give(
+        g,
+        &(struct group_row){.time_ms = time - 1, .cells = cells, .cell_count = 2, .left = is_found},
+        e);
 }
 
 /* @return the first end of this epoch that drops the row; NULL: there is none */
@@ -192,6 +198,7 @@ static int give_until(struct table_run *t, struct group *g, struct stored_row *r
         rc = give_version(t, g, row, e);
     }
     t->at_ms = line->at_ms;
+    t->is_of_snapshot = line->is_of_snapshot;
     return rc;
 }
 
@@ -282,6 +289,7 @@ static int run_versions(void *context, struct group *g, struct error *e)
         return row_set_damaged(e);
     }
     t->at_ms = 0;
+    t->is_of_snapshot = false;
     t->given_time = row.time;
     buffer_clear(&t->given);
     (void)!buffer_append(&t->given, row.text.data, row.text.size);

@@ -6,6 +6,8 @@
  *
  *     CHANGE_EVENT u8, op u8, the generation and `at` as varints, `unchanged` as a string, the row
  *
+ * `at` is doubled there, and its lowest bit tells a line of a snapshot.
+ *
  * Each shard gets a `begin` or an `end`, under an address that sorts before those of all rows.
  *
  * With event_time(), a second loop sends the row's time, which sorts right after the row. So a row
@@ -15,6 +17,7 @@
  * *rank* and row; a delete has a null. Ranks sort as the changes were made. A version has the time
  * of its column. If that is not after the previous version's, or the row is deleted, it has that of
  * `at`.
+ * The group's `left` is 1 for a new row from a snapshot, which may have any time.
  *
  * @thread the host's worker, unless a function says otherwise
  */

@@ -80,7 +80,8 @@ end
 local VERSIONS = {
    write = function(w, node)
       rows.read_time(w, node)
-      w:add("local v = {rank = value_of(cells[g.first]), row = value_of(cells[g.first + 1])}")
+      w:add("local v = {rank = value_of(cells[g.first]), row = value_of(cells[g.first + 1]),")
+      w:add("in_snapshot = g.left == 1 or nil}")
    end,
 }
 

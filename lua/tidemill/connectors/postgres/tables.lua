@@ -156,9 +156,15 @@ local function add_versions(rows)
       { event = rows.event, keeps_time = true, gives_versions = true }, rows.inputs[2]).node
 end
 
+--- Events wait for a snapshot, so its new rows are in time, however old they are.
+---@param version table
+---@return boolean
+local function may_be_late(_, version) return not version.in_snapshot end
+
 --- For join_latest: tidemill.History.
 local HISTORY = {
    events = add_versions, row = "V.row", rank = "V.rank", remembers_ms = 3600 * 1000,
+   may_be_late = may_be_late,
 }
 
 --- A time must be known before the stage, and must not reach the table's other readers. So it gets

@@ -26,6 +26,7 @@ local M = {}
 ---@field field string? of the event that has the row, for the lineage
 ---@field rank string? code: what orders the versions of a row, if their time does not
 ---@field is_snapshot string? code: whether the event may be older than its time says
+---@field may_be_late function? a filter of the events that are reported if they are late
 ---@field remembers_ms number how long a deleted row keeps older versions away
 
 --- A table, and the steps from it to the join.
@@ -175,7 +176,11 @@ local function add_path(path, number, event)
       versions = stage,
    }).node
    for _, step in ipairs(path.steps) do last = add_copy(last, step) end
-   stage.inputs = { last, events }
+   local judged = history.may_be_late and stages.add_node(stream_of(events), {
+      kind = "filter", title = "join_latest", keyed = true, is_optional = true,
+      fn = history.may_be_late,
+   }).node
+   stage.inputs = { last, judged or events }
    return stages.add(stream_of(last), "with_state", "map_with_state", function() return stage end)
 end
 
