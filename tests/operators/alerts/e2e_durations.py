@@ -134,3 +134,23 @@ def test_many_keys_wake_once_after_downtime_unless_a_record_came_meanwhile(place
     job.drain()
     job.advance(3)
     check_equal(sorted(map(int, jobs.lines_out(place))), list(keys[::2]), "the keys that fire")
+
+
+def test_an_imported_key_wakes_and_a_deleted_one_does_not(place):
+    place.write("job.lua", """local mill = require "tidemill.v2"
+        local job = mill.job("job")
+        job:file_stream("in", {format = "json"}):key_by("k")
+           :alert { when = r -> mill.passed(r.due) }:named("due"):map("key"):to_files("out")
+        return job""")
+    place.write("in/a.json", "".join(json.dumps({"k": k, "due": T0 + 9000}) + "\n" for k in "ab"))
+    job = stepping.start(place, "job.lua")
+    job.advance()
+    place.run("state", "job", "--export", "all.json").exits(0)
+    for key in "ab":
+        place.run("state", "job", "due", key, "--delete").exits(0)
+    job.advance()
+    place.run("state", "job", "--import", "all.json").exits(0)
+    place.run("state", "job", "due", "b", "--delete").exits(0)
+    last = job.advance(10)["batch"]
+    check_equal(jobs.lines_out(place), [b'"a"'], "the keys that fire")
+    check_equal(job.advance(10)["batch"], last + 1, "the last batch, as idle ones are not stored")

@@ -18,6 +18,7 @@ static struct alert_state state_of(bool is_by_clock, bool has_window, bool has_b
     s.key.good_ms = has_bad ? 25 : 0;
     s.key.began_ms = has_window ? 0 : s.key.since_ms;
     s.key.silent_ms = has_bad ? 40 : 0;
+    s.key.wake_ms = is_by_clock ? 50 : 0;
     s.key.is_listed = has_window;
     s.key.is_awaited = is_by_clock;
     if (has_bad) {
@@ -51,6 +52,7 @@ static void a_state_is_read_as_it_was_written(void **unused)
         assert_true(read.key.is_between == s.key.is_between);
         assert_true(read.key.is_clearing == s.key.is_clearing && read.key.good_ms == s.key.good_ms);
         assert_true(read.key.began_ms == s.key.began_ms && read.key.silent_ms == s.key.silent_ms);
+        assert_int_equal(read.key.wake_ms, s.key.wake_ms);
         assert_true(read.key.is_listed == s.key.is_listed);
         assert_true(read.key.is_awaited == s.key.is_awaited);
         assert_same_sample(&read.key.latest, &s.key.latest);

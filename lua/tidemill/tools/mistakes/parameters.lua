@@ -171,7 +171,8 @@ function M.functions_of(node)
    if KEY_FIRST[node.kind] or node.gets_key_first then return { node.fn }, 0 end
    local list = {}
    if VALUE_FIRST[node.kind] or node.gets_value_first or node.window and FOLDS[node.combine] then
-      list = { node.fn, unpack(node.other_fns or {}) }
+      list = { node.fn }
+      for _, f in ipairs(node.other_fns or {}) do list[#list + 1] = f end
    end
    for _, part in ipairs(node.parts or {}) do list[#list + 1] = part.fn end
    return list, 1
