@@ -23,6 +23,7 @@ end
 --- A writer may pause within a line, or within a compressed file.
 local function put_slowly(lane, name, bytes)
    local cut = lane.cuts_lines and lane.age_ms == 0 and math.random(#bytes) or #bytes
+   if lane.is_emptied then cut, lane.is_emptied = #bytes, nil end -- a part may equal the old start
    put(lane, name, bytes:sub(1, cut), "ab")
    if cut < #bytes then
       world.sleep(math.random(150))
@@ -83,6 +84,7 @@ end)
 M.truncate = rotating(function(lane, log, old)
    put(lane, old, get(lane, log), "wb")
    put(lane, log, "", "wb")
+   lane.is_emptied = true
 end)
 
 return M
