@@ -17,7 +17,7 @@ _Static_assert(sizeof(struct mill_range) == 8, "mill_range");
 _Static_assert(sizeof(struct mill_group) == 88, "mill_group");
 _Static_assert(sizeof(struct mill_call) == 80, "mill_call");
 _Static_assert(sizeof(struct mill_input) == 128, "mill_input");
-_Static_assert(sizeof(struct mill_control) == 112, "mill_control");
+_Static_assert(sizeof(struct mill_control) == 120, "mill_control");
 _Static_assert(sizeof(struct mill_trial) == 24, "mill_trial");
 _Static_assert(offsetof(struct mill_control, j3) == offsetof(struct mill_control, j[3]), "j3");
 _Static_assert(offsetof(struct mill_control, m3) == offsetof(struct mill_control, m[3]), "m3");

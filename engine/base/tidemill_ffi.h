@@ -176,6 +176,7 @@ struct mill_control {
     uint32_t skip_j[4]; /* checked loops: for which element of each list; UINT32_MAX: for all */
     uint64_t call;      /* number of this call, for the watchdog */
     double time_ms;     /* batch time of the epoch */
+    double lead_ms;     /* of that over the job's clock, which mill.passed asks */
     uint64_t random[2]; /* state of math.random, seeded for each chunk */
     void *host;         /* the worker that runs the loop; NULL: no worker */
 };

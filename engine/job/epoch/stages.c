@@ -59,7 +59,8 @@ static struct rerun_moment moment_of(const struct stages *s, uint32_t stage,
     const struct job *job = s->job;
     const struct graph_stage *g = &job->graph->stages[stage];
     uint64_t tables = graph_following_of(job->graph, stage).tables | own_tables(g);
-    struct rerun_moment moment = {.time_ms = epoch->time_ms};
+    struct rerun_moment moment = {job_has_virtual_clock(job) ? epoch->time_ms : epoch->machine_ms,
+                                  0, 0};
     if (tables != 0) {
         bool is_once = job_is_bounded(job) && !job_reads_recorded(job);
         moment.tables = side_tables_settled_hash(job->sides, tables);

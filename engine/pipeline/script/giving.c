@@ -90,7 +90,7 @@ void mill_change_await(const struct mill_control *c, double time_ms)
         return;
     }
     uint64_t at_ms = (uint64_t)ceil(time_ms);
-    if (time_ms <= c->time_ms) {
+    if (time_ms <= c->time_ms - c->lead_ms) {
         h->given.passed_ms = max_u64(h->given.passed_ms, at_ms);
         return;
     }

@@ -138,6 +138,8 @@ void host_begin(struct host *h, const struct host_epoch *epoch)
                    epoch->number - h->epoch.number == epoch->attempt - h->epoch.attempt;
     h->epoch = *epoch;
     h->control.time_ms = (double)epoch->time_ms;
+    bool is_virtual = epoch->latest_ms == WATERMARK_END;
+    h->control.lead_ms = is_virtual ? 0 : (double)(epoch->time_ms - epoch->latest_ms);
     h->control.random[0] = epoch->seed;
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         begin_stage(h, i, is_kept);

@@ -55,7 +55,7 @@ struct stage_memory {
 
 /** What decides which rows run again in an epoch: changes/reruns.h. */
 struct rerun_moment {
-    int64_t time_ms; /**< the clock as scripts see it */
+    int64_t time_ms; /**< the clock as mill.passed sees it */
     /** side_tables_settled_hash of the tables that it or its ledgers follow. If there are none: 0,
      * or side_tables_hash for a stage with follows_changes. */
     uint64_t tables;

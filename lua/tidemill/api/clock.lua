@@ -21,6 +21,13 @@ local ZONES_MAX = 1000
 M.due = abi.ffi.new("double[1]", math.huge)
 local due = M.due
 
+--- The job's clock: the machine's time when the batch began. The batch time may be ahead of that,
+--- or up to an interval behind.
+---@param control table|ffi.cdata* struct mill_control
+---@return number ms
+local function now_of(control) return control.time_ms - (control.lead_ms or 0) end
+M.now_of = now_of
+
 ---@param time any
 ---@return number ms
 local function to_ms(time)
@@ -81,7 +88,7 @@ function M.add(mill, spec)
             .. "while the script is loaded", name)
       end
       if control.host ~= nil then C.mill_change_await(control, ms) end
-      if ms <= control.time_ms then return true end
+      if ms <= now_of(control) then return true end
       if ms < due[0] then due[0] = ms end
       return false
    end
@@ -93,7 +100,7 @@ function M.add(mill, spec)
    end
 
    function mill.today(zone)
-      local now, day = control.time_ms, days[zone or "UTC"]
+      local now, day = now_of(control), days[zone or "UTC"]
       if not day or now < day.start_ms or now >= day.end_ms then
          if day_count == ZONES_MAX then days, day_count = {}, 0 end
          day = find_day(zone or "UTC", now)

@@ -1,4 +1,4 @@
--- Goal: mill.passed and mill.today answer by the batch time, and note when the answer changes.
+-- Goal: mill.passed and mill.today answer by the job's clock, and note when the answer changes.
 -- Method: a clock that the spec sets. tests/operators/changes/clock.case has them in jobs.
 local clock = require "tidemill.api.clock"
 local half = require "half"

@@ -3,6 +3,7 @@ while it runs, its troubles and figures, and the commands that run its past agai
 import contextlib
 import json
 import sqlite3
+import time
 
 import pytest
 
@@ -166,3 +167,13 @@ def test_the_prompt_asks_the_clock_of_the_machine(place):
        :stamp("at"):filter(|_, o| -> mill.passed(o.due) and o.due < first and not mill.passed(o.at + 1e7))
        :keys():collect()"""
     check_equal(place.run("repl", "-e", code).exits(0).out.split(), [b"{1}"], "the rows")
+
+
+@pytest.mark.gate
+def test_the_clock_does_not_run_ahead_with_the_batch_time(place):
+    job = SteppedJob(place, """events:key_by("id"):latest():filter(|_, o| -> mill.passed(o.due))
+       :map_values("due"):to_files("out")""", options='batch = "1h"')
+    now_ms = int(time.time() * 1000)
+    for number, ahead_ms in enumerate([-1000, 1_800_000, 3_600_000]):
+        job.once([{"id": number, "due": now_ms + ahead_ms}])
+        check_equal(sorted(table(place)), [0], f"after run {number}")

@@ -2,6 +2,7 @@
 ---
 --- Changing rows go through a stage that stores them with their stamps, as a lookup's do
 --- (passing.lua). So they keep them when later steps compute the rows again.
+local clock = require "tidemill.api.clock"
 local latest = require "tidemill.operators.changes.latest"
 local options = require "tidemill.api.options"
 local passing = require "tidemill.operators.changes.passing"
@@ -17,18 +18,18 @@ end
 
 ---@param v any
 ---@param name string
----@param time_ms number
+---@param control ffi.cdata*
 ---@return any
-local function stamped(v, name, time_ms)
+local function stamped(v, name, control)
    check_record(v)
-   return (records.with(v, { [name] = time_ms }))
+   return (records.with(v, { [name] = clock.now_of(control) }))
 end
 
 ---@param w table
 ---@param node table
 local function write(w, node)
    local v = w:fresh("v")
-   w:add("local %s = %s(%s, %q, ctl.time_ms)", v, w:constant("stamped", stamped), w.value,
+   w:add("local %s = %s(%s, %q, ctl)", v, w:constant("stamped", stamped), w.value,
       node.stamp_field)
    w.value, w.word = v, nil
 end
