@@ -1,6 +1,7 @@
 #include "operators/alerts/alert_store.h"
 
 #include "base/check.h"
+#include "pipeline/stage/shard.h"
 
 enum {
     IS_BY_CLOCK = 1,
@@ -17,7 +18,7 @@ enum extra { EXTRA_BEGAN, EXTRA_HOLD, EXTRA_SILENT, EXTRA_WAKE, EXTRA_COUNT };
 
 const struct value_type alert_value_type = {.indexed_at = 2 + 3 * sizeof(uint64_t),
                                             .keys_recur = true};
-const struct note_type alert_note_type = {NOTE_OF_INDEX, .numbers = 9, .added = 1,
+const struct note_type alert_note_type = {NOTE_OF_INDEX, .numbers = 10, .added = 2,
                                           .has_byte = true};
 
 static int damaged(struct error *e)
@@ -163,6 +164,22 @@ static uint64_t count_after(uint64_t count, enum alert_status counted, enum aler
     return count + (after == counted) - (before == counted);
 }
 
+int alert_mark_woken(const struct state_place *at, uint64_t time_ms, struct alert_note *n,
+                     struct mill_shuffle *marks, struct error *e)
+{
+    if (!alert_note_wakes(n, time_ms)) {
+        return 0;
+    }
+    OWNED_CURSOR wakes;
+    int rc = 0;
+    state_cursor_open(&wakes, at, state_times(AREA_EARLIER, n->wake_ms, UINT64_MAX));
+    while (rc == 0 && (rc = state_cursor_next(&wakes, e)) == 1 && wakes.item.time_ms <= time_ms) {
+        rc = shard_mark(marks, wakes.item.key, e);
+    }
+    n->wake_ms = rc == 1 ? wakes.item.time_ms : 0;
+    return rc < 0 ? rc : 0;
+}
+
 static void move_wake(const struct state_place *at, struct slice key, uint64_t from_ms,
                       uint64_t to_ms)
 {
@@ -184,6 +201,9 @@ void alert_list_change(const struct state_place *at, struct slice key, struct al
     counts->silent = count_after(counts->silent, ALERT_SILENT, before.status, after.status);
     if (before.wake_ms != after.wake_ms) {
         move_wake(at, key, before.wake_ms, after.wake_ms);
+    }
+    if (after.wake_ms != 0 && !alert_note_wakes(n, after.wake_ms)) {
+        n->wake_ms = after.wake_ms;
     }
     bool was_listed = alert_is_active(before.status);
     bool is_listed = alert_is_active(after.status);

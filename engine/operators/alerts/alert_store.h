@@ -56,7 +56,8 @@ struct alert_note {
     uint64_t judged_by; /**< a hash of the script and its settings */
     uint64_t keys;
     struct alert_counts counts;
-    uint64_t tables; /**< a hash of the side tables that it reads */
+    uint64_t tables;  /**< a hash of the side tables that it reads */
+    uint64_t wake_ms; /**< no key wakes earlier; 0: none waits for the clock */
     uint8_t waits; /**< listed keys have no state yet, since the first record's time is not known */
 };
 
@@ -76,11 +77,16 @@ static inline struct alert_standing alert_standing_of(const struct alert_key *k)
                                    k->status == ALERT_UNKNOWN ? 0 : k->wake_ms};
 }
 
-/** The wakes up to a time, inclusive. */
-static inline struct state_range alert_wakes_until(uint64_t time_ms)
+/** Whether a key of the shard may wake up to a time, inclusive. */
+static inline bool alert_note_wakes(const struct alert_note *n, uint64_t time_ms)
 {
-    return state_times(AREA_EARLIER, 0, time_ms + 1);
+    return n->wake_ms != 0 && n->wake_ms <= time_ms;
 }
+
+/** Mark the keys that wake up to a time. Each must then go through alert_list_change.
+ *  @return 0, MILL_ECORRUPT, MILL_EIO, as shard_mark */
+int alert_mark_woken(const struct state_place *at, uint64_t time_ms, struct alert_note *n,
+                     struct mill_shuffle *marks, struct error *e);
 
 /** Update the shard's list and wakes, and the counts in its note, for a changed key. */
 void alert_list_change(const struct state_place *at, struct slice key, struct alert_standing before,

@@ -530,11 +530,6 @@ static int mark_all(struct alerts *a, struct error *e)
     return rc;
 }
 
-static int mark_woken(void *marks, const struct key_item *item, struct error *e)
-{
-    return shard_mark(marks, item->key, e);
-}
-
 /*
  * Before event time has begun, listed keys are awaited from the alert's earliest record, since the
  * first watermark depends on the batches. All shards find that record in the same epoch: the first
@@ -604,14 +599,13 @@ static int run_shard(struct alerts *a, struct error *e)
     a->has_states = stored.keys > 0;
     rc = rc == 0 && a->has_roster ? read_roster(a, stored.waits, e) : rc;
     rc = rc == 0 && a->is_changed ? mark_all(a, e) : rc;
-    if (rc == 0 && a->at.woken_ms > 0) {
-        rc = state_each(STATE_OF(t), alert_wakes_until(a->at.woken_ms), mark_woken,
-                        &a->values.marks, e);
-    }
+    rc =
+        rc == 0 ? alert_mark_woken(STATE_OF(t), a->at.woken_ms, &a->note, &a->values.marks, e) : rc;
     rc = rc == 0 ? state_values_begin(&a->values, a->at.due_ms, NULL, e) : rc;
     rc = rc == 0 ? run_records(a, e) : rc;
     rc = rc == 0 ? state_values_end(&a->values, e) : rc;
     bool is_same = !a->is_changed && stored.keys == a->note.keys && stored.waits == a->note.waits &&
+                   stored.wake_ms == a->note.wake_ms &&
                    (stored.keys == 0 || stored.tables == a->note.tables) &&
                    memcmp(&stored.counts, &a->note.counts, sizeof stored.counts) == 0;
     if (!is_same) {
@@ -678,14 +672,16 @@ static int run(struct stage_chunk *c, struct error *e)
 
 /* --- without records --- */
 
+/* Whether some keys must be judged again. */
 static bool has_change(const struct graph_stage *stage, const struct stage_task *t)
 {
-    bool has_begun =
-        settings_flag(&stage->settings, "is_in_cluster") && alert_moment_of(stage, t).due_ms > 0;
+    struct alert_moment at = alert_moment_of(stage, t);
+    bool has_begun = settings_flag(&stage->settings, "is_in_cluster") && at.due_ms > 0;
     FOR_EACH_SHARD (shard, ~t->ignored_shards) {
         struct alert_note n;
         if (alert_note_read(STATE_IN(t, shard), &n, NULL) != 0 ||
-            alert_basis_has_changed(stage, t, &n) || (n.waits && has_begun)) {
+            alert_basis_has_changed(stage, t, &n) || alert_note_wakes(&n, at.woken_ms) ||
+            (n.waits && has_begun)) {
             return true; /* the stage's run hits the same error and reports it */
         }
     }
@@ -705,25 +701,18 @@ static bool lacks_first_record(const struct graph_stage *stage, const struct sta
     return false;
 }
 
-static bool has_woken(const struct stage_task *t, const struct alert_moment *at)
-{
-    return at->woken_ms > 0 &&
-           state_has_any(STATE_OF(t), ~t->ignored_shards, alert_wakes_until(at->woken_ms));
-}
-
 static bool is_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct alert_moment at = alert_moment_of(stage, t);
-    return !t->is_due ||
-           !(held_has_due(t, at.held_ms) ||
-             state_values_are_due(t, &alert_value_type, at.due_ms, NULL) || has_woken(t, &at) ||
-             has_change(stage, t) || lacks_first_record(stage, t));
+    return !t->is_due || !(held_has_due(t, at.held_ms) ||
+                           state_values_are_due(t, &alert_value_type, at.due_ms, NULL) ||
+                           has_change(stage, t) || lacks_first_record(stage, t));
 }
 
 static bool has_expired(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct alert_moment at = alert_moment_of(stage, t);
-    return has_change(stage, t) || has_woken(t, &at) ||
+    return has_change(stage, t) ||
            (at.is_by_clock && state_values_are_due(t, &alert_value_type, at.due_ms, NULL));
 }
 
