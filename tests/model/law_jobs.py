@@ -219,17 +219,16 @@ def sides(s, r):
     return both
 
 
-def join(name, *keeps):
+def join(name, *keeps, ranged=False):
     def make(s, r):
         left, right = sides(s, r)
         within = r.choice([1, 3, 10])
-        least, most = r.choice([(-within, within)] * 4 + [
-            (0, within), (-within, 0), (-1, 2 * within), (2, 2 + within), (-4 - within, -4)])
+        ranges = [(0, within), (-within, 0), (-1, 2 * within), (2, 2 + within), (-4 - within, -4)]
+        least, most = r.choice(ranges) if ranged else (-within, within)
         text = f'"{within}ms"' if least == -most else f'{{ "{least}ms", "{most}ms" }}'
         return left.then(f'{name}(OTHER, {{ within = {text} }})', lambda *i: law_model.Join(
             *i, meet=lambda a, b: least <= b.time - a.time <= most, keeps=keeps),
             right, kind="pairs", number=False, order="none", **SHUFFLED)
-    make.__name__ = name
     return make
 
 
@@ -267,11 +266,12 @@ def join_table(s, r):
 
     def key_of(row):
         x = math.floor(num(row.value))
-        return None if x % 5 in (0, 2) else x % 3 if moves else row.key
+        return None if x % 5 in (0, 2) or row.value is None else x % 3 if moves else row.key
 
-    table = ("OTHER:map_to_pair(function(k, v) return k, floor(num(v)) % 5 == 0 and mill.null or { v } end)"
+    table = ("OTHER:map_to_pair(function(k, v) "
+             + "if floor(num(v)) % 5 == 0 then return k, mill.null end return k, present(v) end)"
              + (":latest()" if ttl == math.inf else f':latest {{ ttl = "{ttl}ms" }}')
-             + ":map_values(function(v) return v[1] end)"
+             + ":map_values(function(v) return v end)"
              + ":filter(function(_, v) return floor(num(v)) % 5 ~= 2 end)"
              + ":map_keys(function(_, v) return floor(num(v)) % 3 end)" * moves)
     return left.then(f"join_latest({table})", lambda *i: law_model.JoinTable(*i, key_of=key_of, ttl=ttl),
@@ -439,9 +439,12 @@ WINDOWS = ("tumbling", "sliding", "session")
 # These use time, and keep it.
 USERS = [*map(window, WINDOWS), join("join"), join("left_outer_join", "left"),
          join("right_outer_join", "right"), join("full_outer_join", "left", "right"), join_until,
-         join_latest, join_table, map_with_state, in_time_order, drop_duplicates, match, meters]
+         join_latest, map_with_state, in_time_order, drop_duplicates, match, meters]
 if (pathlib.Path(__file__).parents[2] / "lua/tidemill/operators/alerts").exists():
     USERS.append(alert)
+# The jobs of USERS also run on 0.4.0, which lacks these.
+NEW_JOINS = [join_table, join_table, join("join", ranged=True), join("left_outer_join", "left", ranged=True),
+             join("full_outer_join", "left", "right", ranged=True)]
 # These use it, and only an output follows them.
 LAST_USERS = [window(kind, correct_for=True) for kind in WINDOWS]
 KEEPERS = [*USERS, union, *random_jobs.ONE_BY_ONE]
