@@ -608,17 +608,22 @@ static uint32_t count_needless(struct latest *l)
 {
     /* Without input, and at the end of the input, the watermark moves only as far as given_ms. */
     uint32_t passed = count_until(l, max_u64(l->given_ms, l->oldest_ms));
-    bool ends_with_null = l->reads_table && l->right_count > 0 &&
-                          read_right(l, l->right_count).value.kind == MILL_EMPTY;
-    if (ends_with_null && passed == l->right_count) {
-        return passed;
+    uint32_t but_newest = passed > 0 ? passed - 1 : 0;
+    if (!l->reads_table || l->right_count == 0 ||
+        read_right(l, l->right_count).value.kind != MILL_EMPTY) {
+        return but_newest;
     }
-    if (ends_with_null && l->next_ms == 0) {
-        uint64_t time_ms = l->rights[l->right_count - 1].time_ms;
-        bool is_by_clock = time_ms < l->due_ms && l->chunk->task->watermark_ms != WATERMARK_END;
-        l->next_ms = is_by_clock ? l->due_ms + AGAIN_MS : time_ms + 1;
+    /* At the end, the stage before has moved it past the null, unless that is ahead of the clock.
+     */
+    uint64_t time_ms = l->rights[l->right_count - 1].time_ms;
+    bool is_end = l->chunk->task->watermark_ms == WATERMARK_END;
+    if (passed == l->right_count || (is_end && (int64_t)time_ms <= l->chunk->h->epoch.time_ms)) {
+        return l->right_count;
     }
-    return passed > 0 ? passed - 1 : 0;
+    if (l->next_ms == 0) {
+        l->next_ms = time_ms < l->due_ms && !is_end ? l->due_ms + AGAIN_MS : time_ms + 1;
+    }
+    return but_newest;
 }
 
 static int close_key(struct latest *l, struct call_key *k, const struct call_record *records,

@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from harness import check_equal
+from harness import check, check_equal
 
 HEAD = """local mill = require "tidemill.v2"
 local job = mill.job("job")
@@ -29,6 +29,16 @@ def test_a_new_join_and_an_edited_filter_apply_to_the_rows_that_the_table_has(pl
                 ":map(|k, v| -> { v.left.t, k }):to_stdout()")
         found = run(place, table + join, {"ask": 1, "t": time}, {"ask": 2, "t": time})
         check_equal([k for t, k in found if t == time], [n], "the keys with a match")
+
+
+@pytest.mark.gate
+def test_a_delete_at_the_end_leaves_no_work_for_the_next_run(place):
+    place.write("job.lua", HEAD.replace('"ms"', '"ms", max_delay = "1s"')
+                + "asks:join_latest(rows):to_stdout() return job")
+    place.write("in/1.json", '{"id":1,"n":1,"t":1}\n{"id":1,"t":5}\n')
+    place.run("run", "--once", "job.lua").exits(0)
+    said = place.run("run", "--once", "job.lua").exits(0).err
+    check("nothing new" in said, "the second run says: {}", said)
 
 
 @pytest.mark.gate
