@@ -31,7 +31,7 @@ static void rank(struct table *t, const struct mill_shuffle *s, uint32_t slot,
                  const struct mill_rank *r, struct slice json)
 {
     struct mill_cell value = cell_bytes(MILL_RECORD, json);
-    mill_table_rank(&t->shared, slot, r, s, &value);
+    mill_table_rank(&t->shared, slot, r, NULL, s, &value);
 }
 
 /* Keep records as a loop does. */
