@@ -47,6 +47,27 @@ static uint16_t remainder_of(struct slice name)
     return remainder == UINT16_MAX ? 0 : remainder;
 }
 
+/* The inverted digits of a decimal or a long integer; empty for other numbers. */
+static struct slice digits_of(struct slice name)
+{
+    const uint8_t *bytes = (const uint8_t *)name.data;
+    size_t end = KEY_NUMBER_BYTES;
+    if (bytes[end - 2] != 0 || bytes[end - 1] > 1) {
+        return (struct slice){"", 0};
+    }
+    while (end < name.size && bytes[end] != 0 && bytes[end] != UINT8_MAX) {
+        end++;
+    }
+    return (struct slice){name.data + KEY_NUMBER_BYTES, end - KEY_NUMBER_BYTES};
+}
+
+static bool have_same_digits(struct slice name, struct slice other)
+{
+    struct slice a = digits_of(name);
+    struct slice b = digits_of(other);
+    return a.size == 0 || b.size == 0 || slice_equal(a, b);
+}
+
 bool row_is_tied(struct slice name, struct slice other)
 {
     static const char finish[] = {(char)0xFF, (char)0xFE}; /* of an inverted string */
@@ -57,7 +78,7 @@ bool row_is_tied(struct slice name, struct slice other)
     }
     return name.size >= KEY_NUMBER_BYTES && other.size >= KEY_NUMBER_BYTES &&
            memcmp(name.data, other.data, KEY_NUMBER_BYTES - sizeof(uint16_t)) == 0 &&
-           remainder_of(name) == remainder_of(other);
+           remainder_of(name) == remainder_of(other) && have_same_digits(name, other);
 }
 
 int row_cursor_open(struct row_cursor *c, const struct row_place *place, struct slice set,
