@@ -6,13 +6,14 @@
 ---     level     ({group, score, key}, value)                 -> ({group, score}, {key =, value =})
 ---     matched   (_, {left = {key =, value =}, right = rank}) -> (key, value with its rank)
 local decimals = require "tidemill.values.decimals"
+local integers = require "tidemill.values.integers"
 local order = require "tidemill.api.order"
 local records = require "tidemill.values.records"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
-local type, error, has_fields = type, error, target_keys.has_fields
+local type, error, abs, has_fields = type, error, math.abs, target_keys.has_fields
 local is_view, null, to_score = views.is_view, values.null, order.to_score
 
 local M = {}
@@ -57,6 +58,17 @@ local function to_place(group, score, k)
    return { group, score, k }
 end
 
+--- Changing rows are sorted by the keys of their scores. Beyond 2^53, the keys of decimals do not
+--- sort among those of integers (engine/pipeline/data/key.h), so such integers become decimals.
+local function to_sorted_place(group, score, k)
+   local size = type(score) == "number" and abs(score)
+      or integers.is_one(score) and abs(integers.near(score)) or 0
+   if size >= 2 ^ 53 and size <= 2 ^ 64 then
+      score = decimals.make(type(score) == "number" and ("%.0f"):format(score) or score)
+   end
+   return (to_place(group, score, k))
+end
+
 -- Each form has `write`, which returns the expressions of the new key and value, and `lineage`.
 local placed, ranked, level, matched = {}, {}, {}, {}
 local FORMS = { placed = placed, ranked = ranked, level = level, matched = matched }
@@ -77,7 +89,9 @@ function placed.write(w, node)
       w:add("%s(%s, %d)", w:constant("check_ranked", M.check_value), w.value, node.count)
    end
    local group = node.is_list and "{" .. table.concat(parts, ", ") .. "}" or parts[1] or '"all"'
-   return ("%s(%s, %s, %s)"):format(w:constant("to_place", to_place), group, score, w.key), w.value
+   local place = node.input.changes and w:constant("to_sorted_place", to_sorted_place)
+      or w:constant("to_place", to_place)
+   return ("%s(%s, %s, %s)"):format(place, group, score, w.key), w.value
 end
 
 function placed.lineage(t, node, row)
