@@ -65,6 +65,20 @@ local function make_finder(linker, node)
    return made
 end
 
+--- Make the function that returns the pane of a key and a time, or math.huge if that fails.
+---@param linker table
+---@param node table
+---@return table made
+local function make_try(linker, node)
+   local find, zone_of = make_finder(linker, node).find, node.window.place
+   local function pane_of(k, time) return find((zone_of(k)), time).place_ms end
+   local function try(k, time)
+      local ok, pane = pcall(pane_of, k, time)
+      return ok and pane or math.huge
+   end
+   return { try = try }
+end
+
 --- Make the function that warns, once, if a key has windows of two zones.
 ---@param linker table
 ---@param node table
@@ -123,6 +137,15 @@ function M.find(w, node)
       w:made("key_period" .. node.id, node, make_finder, "find"),
       w:constant("zone" .. node.id, node.window.place), w.key, w.time)
    return "period.from_ms", "period.to_ms"
+end
+
+--- Like M.find, for a second reader of the stage's input, which leaves failures to the stage.
+---@param w table
+---@param node table
+---@return string expression the pane, or math.huge
+function M.try(w, node)
+   return ("%s(%s, %s)"):format(w:made("try_period" .. node.id, node, make_try, "try"), w.key,
+      w.time)
 end
 
 --- Write the code that warns if the result in hand is not one of its key's zone.

@@ -9,6 +9,7 @@
 ---
 --- Its node has `late_for`, the stage's node, which lists such nodes in `late_readers`.
 local inputs = require "tidemill.api.inputs"
+local key_periods = require "tidemill.api.stages.key_periods"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
@@ -141,6 +142,7 @@ end
 ---@return string expression
 local function write_time(w, stage)
    if stage.window and not stage.merges_windows then
+      if type(stage.window.place) == "function" then return key_periods.try(w, stage) end
       panes.find_pane(w, stage, "late" .. stage.id)
       return "p"
    end
