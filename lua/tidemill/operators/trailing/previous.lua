@@ -60,14 +60,16 @@ local function may_share_keys(node)
    return operator.role ~= nil or node.kind == "map_keys"
 end
 
+---@param node table
+local function refuse_shared_keys(node)
+   fail("after %s, several results may have the same key and window. %s", label_of(node), REGROUP)
+end
+
 --- Refuse the steps since the window after which the earlier result would be ambiguous, or might
 --- arrive after the later one.
 ---@param node table
 local function check_way(node)
-   if may_share_keys(node) then
-      fail("after %s, several results may have the same key and window. %s", label_of(node),
-         REGROUP)
-   end
+   if may_share_keys(node) then refuse_shared_keys(node) end
    local leaves_instance = node.asks_server or node.fn and (operators.of(node) or {}).moves
    if leaves_instance and not node.changes and rawget(node.job, "cluster") then
       fail("in a cluster, %s may let a key's results overtake each other. %s", label_of(node),
@@ -83,11 +85,23 @@ end
 local function check_keys(input, window)
    check_way(input)
    if input.changes and input.changes.shares_keys then
-      fail("after %s, several results may have the same key and window. %s", label_of(input),
-         REGROUP)
+      refuse_shared_keys(input)
    elseif type(window.place) == "function" and not window_zones.of(input).has_key then
       fail("each key has its own zone, and the keys have changed since the window. Put "
          .. "with_previous before map_keys")
+   end
+end
+
+--- Refuse to overwrite the field of an earlier call, unless a function has made new values since.
+---@param node table
+---@param as string
+local function check_field(node, as)
+   while node.distance or (operators.of(node) or {}).keeps do
+      if node.as == as then
+         fail('%s has set the field %q already; give this one another, such as { as = "earlier" }',
+            label_of(node), as)
+      end
+      node = node.input
    end
 end
 
@@ -107,6 +121,7 @@ local function with_previous(stream, ago, given)
    local input = stream.node
    local as, window = options.check("with_previous", OPTIONS, given).as, check_windows(input)
    check_keys(input, window)
+   check_field(input, as)
    inference.need_withdrawals(input)
    local node = {
       keyed = true, windowed = true, event = inference.time_of(input), reads_changes = true,
