@@ -2,6 +2,7 @@
 ---
 ---     from          the producer, for messages
 ---     for_ms        how long a row can change after the watermark has passed it, or math.huge
+---     closed_in     a producer before it whose rows become final, also if others do not
 ---     is_released   0.3.0 accepted the chain, and took each version of a row for a record. Where
 ---                   that shows, the reader asks for the edition
 ---     is_corrected  ...but no stage after it, because the producer has correct_for
@@ -75,6 +76,20 @@ function M.refuse(job, difference, format, ...)
    editions.refuse(difference, format:format(...))
 end
 
+--- Warn if a step that stores all its rows gets results of windows without their windows. Only a
+--- window would tell it when to drop a row.
+---@param place { job: table, line: string }
+---@param name string of the step
+---@param input table
+---@param can_move boolean? whether the step keeps nothing if it gets the windows
+function M.doubt_lost_windows(place, name, input, can_move)
+   local from = not input.windowed and input.changes and input.changes.closed_in
+   if not from then return end
+   doubts.at_start(place, ("%s: keeps the result of each window of %s for ever, because a step has "
+      .. 'dropped the windows. %s withdraw old results, put :updates():latest { ttl = "7d" } '
+      .. "before it"):format(name, from, can_move and "Move it before that step; or to" or "To"))
+end
+
 --- Before a stage reads the changes of a node, the stages before it must pass withdrawals on.
 ---@param node table
 function M.need_withdrawals(node)
@@ -87,6 +102,7 @@ end
 local OF_ALL = { "is_released", "is_plain", "never_go" }
 local OF_ANY = {
    "is_corrected", "dropped_by", "shares_keys", "is_mapped", "expire_in", "undone_by", "awaits",
+   "closed_in",
 }
 
 --- What the changing rows of several streams have in common.
@@ -229,6 +245,7 @@ end
 local function name_producer(node)
    local changes = node.changes
    changes.from = ("%s at %s"):format(step_names.of(node), caller.line())
+   if changes.for_ms < math.huge then changes.closed_in = changes.closed_in or changes.from end
    if node.window and node.ttl and not node.reads_changes then changes.expire_in = changes.from end
 end
 

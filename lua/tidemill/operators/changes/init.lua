@@ -113,7 +113,8 @@ return {
       events_with_windows = {
          of = "a join of events with windows that change",
          v1 = "each event matches all windows of its key.", v2 = "it is refused.",
-         write = "On both sides, put the period in the key with `map_to_pair`.",
+         write = "On both sides, put the period in the key with `map_to_pair`. Then keep the "
+            .. 'results with `updates():latest { ttl = "7d" }`.',
       },
       windows_with_rows = {
          of = "a join of final windows with windows that may change later",

@@ -1,5 +1,6 @@
 --- Joins of the current rows of two streams, and of events with current rows
 --- (engine/operators/changes/join.c). The room operators/joins has the methods.
+local caller = require "tidemill.api.caller"
 local changes = require "tidemill.operators.changes.changes"
 local editions = require "tidemill.api.editions"
 local inference = require "tidemill.operators.changes.inference"
@@ -113,11 +114,13 @@ end
 
 --- Events have no window by which to choose among those of the other side.
 ---@param name string
+---@param results table the node with the windows
 ---@param spans_batches boolean?
-function M.refuse_all_windows(name, spans_batches)
-   local text = name .. ": each event would match every window of its key. On both sides, put the "
-      .. "period in the key with map_to_pair, which drops the window. For the last result of each "
-      .. "key, put map_to_pair and latest() after the windows"
+function M.refuse_all_windows(name, results, spans_batches)
+   local text = ("%s: each event would match every window of its key. On both sides, put the "
+      .. 'period in the key with map_to_pair, and put %s:latest { ttl = "7d" } after that of the '
+      .. "windows. To match the last result of each key, leave the period out")
+      :format(name, results.changes and ":updates()" or "")
    if spans_batches then options.fail("%s", text) end
    editions.refuse("events_with_windows", text)
 end
@@ -129,7 +132,8 @@ end
 local function choose_time(node, name, spans_batches)
    local sides, events = node.inputs, node.events_side
    if events then
-      if sides[3 - events].windowed then M.refuse_all_windows(name, spans_batches) end
+      local other = sides[3 - events]
+      if other.windowed then M.refuse_all_windows(name, other, spans_batches) end
       node.event, node.windowed = sides[events].event, sides[events].windowed
    elseif spans_batches and not sides[2].windowed then
       local own = inference.time_of(sides[1])
@@ -166,19 +170,15 @@ local function producer_of(side) return side.changes and side.changes.from or st
 
 --- The end of the warning about closed windows; %s is the other side.
 ---@param node table
----@param side table
 ---@return string
-local function way_from_windows(node, side)
+local function way_from_windows(node)
    if node.by_window then
       return "because the windows of %s never stop changing. Give those a limit, such as "
          .. 'correct_for = "1d"'
-   elseif side.windowed then
-      return "and writes them all again when a row of %s changes. Join the records before the "
-         .. 'window; or join its final results, which have no emit = "update", correct_for or '
-         .. "latest()"
    end
-   return 'for %s to match. To withdraw old ones, put :updates():latest { ttl = "7d" } before the '
-      .. "join"
+   return "and writes them all again when a row of %s changes. Join the records before the "
+      .. 'window; or join its final results, which have no emit = "update", correct_for or '
+      .. "latest()"
 end
 
 --- Warn if the results of closed windows stay in the join.
@@ -189,10 +189,11 @@ local function doubt_windows(node, name)
    for i, side in ipairs(node.inputs) do
       local own = side.changes
       local closes = own and own.for_ms < math.huge or not own and node.by_window
-      if closes and i ~= node.events_side then
+      if own and own.closed_in and not side.windowed then
+         return inference.doubt_lost_windows({ job = side.job, line = caller.line() }, name, side)
+      elseif closes and i ~= node.events_side then
          return inference.note(side.job, "%s: keeps the result of each window of %s for ever, "
-            .. way_from_windows(node, side), name, producer_of(side),
-            producer_of(node.inputs[3 - i]))
+            .. way_from_windows(node), name, producer_of(side), producer_of(node.inputs[3 - i]))
       end
    end
 end

@@ -4,6 +4,7 @@
 ---
 --- Between them the key of a row is the list {the stage's key, its own key, its id, whether it is
 --- withdrawn}. A key that is missing is false.
+local caller = require "tidemill.api.caller"
 local inference = require "tidemill.operators.changes.inference"
 local latest = require "tidemill.operators.changes.latest"
 local rows = require "tidemill.operators.changes.rows"
@@ -37,6 +38,7 @@ end
 ---@return table after without its kind
 function M.around(input, name, key_of)
    inference.need_withdrawals(input)
+   inference.doubt_lost_windows({ job = input.job, line = caller.line() }, name, input, true)
    local like = setmetatable({ kind = name, title = name }, { __index = input })
    local before = complete({
       stage = "changes", reads_changes = true, input = input, keyed = true, key_of = key_of,
@@ -58,6 +60,7 @@ end
 ---@return table stage
 function M.wrap(node, key_of)
    inference.need_withdrawals(node.input) -- first, as it may give this node another id
+   inference.doubt_lost_windows(node, step_names.of(node), node.input, true)
    local stage, changes = {}, node.changes
    for name, value in pairs(node) do stage[name], node[name] = value, nil end
    local before = complete({

@@ -72,7 +72,7 @@ end
 ---@param right table
 local function check_periods(name, left, right)
    if right.windowed and not (left.windowed or left.changes) then
-      changing_join.refuse_all_windows(name, true)
+      changing_join.refuse_all_windows(name, right, true)
    end
 end
 

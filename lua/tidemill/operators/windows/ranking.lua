@@ -201,7 +201,8 @@ local function add_tied_rows(how, placed)
    end
    if not how.rank then levels = levels:map_values(is_there) end
    local matches = stages.add(rows, "changing_join", "join", function()
-      return changing_join.node("top_keys", rows.node, levels.node, { false, false }, true)
+      return changing_join.node("top_keys with ties", rows.node, levels.node, { false, false },
+         true)
    end)
    matches.node.state_title = "top_keys.ties"
    function stage.name_parts(own, was)
