@@ -2,6 +2,8 @@
 --- lists. engine/pipeline/data/order.h has their order.
 local abi = require "tidemill.abi"
 local characters = require "tidemill.values.characters"
+local doubts = require "tidemill.api.doubts"
+local editions = require "tidemill.api.editions"
 local marshal = require "tidemill.values.marshal"
 local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
@@ -14,6 +16,7 @@ local M = {}
 
 local KEY_MAX = 64 * 1024 -- LIMIT_KEY_BYTES_MAX
 local SHOWN_BYTES = 40
+local DASH = ("-"):byte()
 
 --- ORDER_BY_KEY: what M.split returns for a string or a list.
 M.BY_KEY = -math.huge
@@ -44,6 +47,21 @@ local function refuse_table(v)
    error("needs a list of numbers, strings, booleans or such lists, of at most 64 KiB", 0)
 end
 
+local has_doubted = false
+
+--- A script of the first edition may count on a dead letter for "n/a". A date is surely meant.
+---@param text string
+local function doubt_text(text)
+   if text:byte(5) == DASH and text:byte(8) == DASH or editions.silences("compared_text") then
+      return
+   end
+   has_doubted = true
+   doubts.say("compared text", ('min, max or top has got the text "%s". That is no longer a dead '
+      .. "letter: it comes after all numbers, and is a result where they are missing. If you mean "
+      .. 'numbers, filter out such records; if you mean text, require "tidemill.v2"')
+      :format(characters.shorten(text, SHOWN_BYTES)))
+end
+
 --- Write a string or a list into M.key. Raises an error for other values.
 ---@param v any
 local function encode(v)
@@ -53,6 +71,7 @@ local function encode(v)
    end
    if type(v) ~= "string" then refuse(v) end
    if C.mill_order_is_numeral(v, #v) then refuse_numeral(v) end
+   if not has_doubted then doubt_text(v) end
    C.mill_buffer_clear(key)
    C.mill_key_string(key, v, #v)
    if C.mill_buffer_failed(key) then error("needs a string of less than 64 KiB", 0) end

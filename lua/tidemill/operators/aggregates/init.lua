@@ -116,6 +116,12 @@ return {
             .. "batches.",
          write = "Use `running()`, a window, `latest()` or `within`; or put `per_batch()` first.",
       },
+      compared_text = {
+         of = "a string other than a date in `min`, `max` or `top`",
+         v1 = "the job warns, because it was a dead letter before 0.5.0.",
+         v2 = "the job does not warn.",
+         write = "No change is needed.",
+      },
       different_windows = {
          of = "a join or `cogroup` of different windows, or of keys shifted to another window",
          v1 = "their rows do not match.", v2 = "it is refused.",
