@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "base/profile/activity.h"
 #include "job/start/outputs.h"
 #include "pipeline/flow/accounting.h"
@@ -193,6 +194,7 @@ static void add_counts(struct commit *c, const struct host_counts *counts)
     const struct graph *g = c->job->graph;
     c->record.records += counts->records;
     c->totals.errors += counts->errors;
+    c->totals.rerun_errors += counts->rerun_errors;
     c->totals.bytes += counts->bytes;
     for (uint32_t i = 0; i < g->stage_count; i++) {
         c->totals.late += counts->operators[g->stages[i].operator_id].late;
@@ -241,6 +243,7 @@ int commit_sum_up(struct commit *c, const struct epoch *epoch, const struct rang
                                 arrived > c->record.records ? arrived : c->record.records};
     share = accounting_error_share(c->job->graph, c->results.counts.operators,
                                    c->results.counts.heads, share);
+    share.errors -= min_u64(share.errors, c->totals.rerun_errors);
     error_ratio_add(&c->ratio, &c->record, share.records, share.errors);
     int rc = error_ratio_check_probation(&c->ratio, &c->record, share.errors, e);
     if (rc != 0) {
@@ -470,7 +473,8 @@ int commit_done(struct commit *c, struct error *e)
     if (c->retry.is_on || c->ratio.is_waived) {
         return 0;
     }
-    int rc = error_ratio_check(&c->record, c->totals.errors, c->job->graph->options.max_error_ratio,
+    uint64_t errors = c->totals.errors - c->totals.rerun_errors;
+    int rc = error_ratio_check(&c->record, errors, c->job->graph->options.max_error_ratio,
                                c->job->data->dead_letters, error_ratio_input(c->job->graph), e);
     if (rc != 0) {
         rejects_add_main(&c->rejects, e);

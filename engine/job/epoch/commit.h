@@ -52,12 +52,13 @@ extern const struct committer commit_locally;
 
 /** The totals of an epoch that its epoch_record does not have. */
 struct commit_totals {
-    uint64_t bytes;      /**< read */
-    uint64_t errors;     /**< dead letters and skips */
-    uint64_t late;       /**< times that a record was late for an operator */
-    uint64_t rows;       /**< of all outputs */
-    uint64_t keys;       /**< with state, that operators have visited */
-    uint64_t dead_bytes; /**< of dead letters */
+    uint64_t bytes;        /**< read */
+    uint64_t errors;       /**< dead letters and skips */
+    uint64_t rerun_errors; /**< of these. They do not stop the job: the rows may yet return */
+    uint64_t late;         /**< times that a record was late for an operator */
+    uint64_t rows;         /**< of all outputs */
+    uint64_t keys;         /**< with state, that operators have visited */
+    uint64_t dead_bytes;   /**< of dead letters */
 };
 
 /** The batch that a fork runs (recorded.h). All fields are borrowed until the epoch has ended. */

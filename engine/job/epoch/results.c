@@ -33,6 +33,7 @@ static void counts_add(struct host_counts *sum, const struct host_counts *c, con
     sum->records += c->records;
     sum->bytes += c->bytes;
     sum->errors += c->errors;
+    sum->rerun_errors += c->rerun_errors;
     sum->unmigrated += c->unmigrated;
 }
 

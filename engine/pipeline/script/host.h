@@ -182,6 +182,7 @@ struct host_counts {
     uint64_t records;           /**< read from sources */
     uint64_t bytes;
     uint64_t errors;        /**< dead letters and skips */
+    uint64_t rerun_errors;  /**< errors of rows that ran again: stage/changes/reruns.h */
     uint64_t unmigrated;    /**< errors that leave a state in the store with another format */
     struct reasons reasons; /**< of the errors and of late records */
 };

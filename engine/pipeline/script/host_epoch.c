@@ -128,6 +128,7 @@ static void clear_counts(struct host *h)
     c->records = 0;
     c->bytes = 0;
     c->errors = 0;
+    c->rerun_errors = 0;
     c->unmigrated = 0;
     reasons_clear(&c->reasons);
 }

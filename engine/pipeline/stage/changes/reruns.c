@@ -504,7 +504,10 @@ int reruns_close(struct reruns *r, int rc, struct error *e)
     struct given_rows *given = &r->c->h->given;
     if (rc == 0 && r->marks_taken) {
         check(r->c->group_count == 0);
+        struct host_counts *counts = &r->c->h->counts;
+        uint64_t errors = counts->errors;
         rc = shard_read_own(r->c->task, &r->marks, read_marks, r, e);
+        counts->rerun_errors += counts->errors - errors;
     }
     r->note.passed_ms = max_u64(r->note.passed_ms, given->passed_ms);
     if (rc == 0) {
