@@ -16,6 +16,9 @@
  * Without times, the old version only tells whether a record repeats it. If the first records of a
  * shard repeat nothing, the others are written without a lookup, unless a repeat could be seen.
  */
+#include <inttypes.h>
+
+#include "base/min_max.h"
 #include "operators/changes/changes_form.h"
 #include "operators/changes/groups.h"
 #include "pipeline/data/cell.h"
@@ -27,7 +30,8 @@
 #define SAMPLE_GROUPS 12
 
 struct latest {
-    uint64_t ttl_ms; /* 0: none */
+    uint64_t ttl_ms;    /* 0: none */
+    uint64_t judged_ms; /* an alert follows, and would miss versions this far apart; else 0 */
     bool is_by_time;
     bool skips_repeats;
     bool may_overwrite; /* nothing that follows can tell whether the old version was read */
@@ -94,18 +98,32 @@ static struct rank keep(const struct latest *l, struct group *g, const struct ch
     return (struct rank){v->time_ms, c->from.position};
 }
 
+static void warn_of_hidden(const struct group *g, uint64_t apart_ms)
+{
+    OWNED char *key = stage_key_text(g->key);
+    stage_chunk_warn(g->c, "versions in one batch",
+                     "the key %.*s has versions that are %" PRIu64 " s apart in one batch, and the "
+                     "alert after it sees only the last. To have each problem reported, also after "
+                     "downtime, remove latest() before the alert",
+                     STAGE_KEY_SHOWN, key, apart_ms / 1000);
+}
+
 /* Leave the newest record in g->next. */
 static int take_records(const struct latest *l, struct group *g, struct rank rank, struct error *e)
 {
     bool is_known = g->stored.size > 0;
     int64_t bound_ms = g->times.stored.bound_ms;
     bound_ms = g->times.closed_before_ms < bound_ms ? g->times.closed_before_ms : bound_ms;
+    uint64_t first_ms = UINT64_MAX;
+    uint64_t last_ms = 0;
     int rc = 0;
     for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
         struct change_version v;
         if (g->changes.at->new.data == NULL || !change_read_version(g->changes.at->new, &v)) {
             return row_set_damaged(e);
         }
+        first_ms = min_u64(first_ms, v.time_ms);
+        last_ms = max_u64(last_ms, v.time_ms);
         if (l->is_by_time && !is_known && (int64_t)v.time_ms < bound_ms && !is_null(&v)) {
             rc = group_refuse_late(g, 1, "late: the watermark had passed its time", e);
         } else if (replaces(l, g, &v, &rank)) {
@@ -113,6 +131,9 @@ static int take_records(const struct latest *l, struct group *g, struct rank ran
         } else {
             g->c->h->counts.operators[g->c->stage->operator_id].out_of_order++;
         }
+    }
+    if (l->judged_ms > 0 && last_ms > first_ms && last_ms - first_ms >= l->judged_ms) {
+        warn_of_hidden(g, last_ms - first_ms);
     }
     return rc;
 }
@@ -196,6 +217,7 @@ static int run(struct stage_chunk *c, struct error *e)
 {
     const struct settings *s = &c->stage->settings;
     struct latest l = {.ttl_ms = settings_count_or_zero(s, "ttl_ms"),
+                       .judged_ms = settings_count_or_zero(s, "judged_ms"),
                        .is_by_time = settings_flag(s, "is_by_time"),
                        .skips_repeats = settings_flag(s, "skips_repeats")};
     l.may_overwrite = settings_flag(s, "has_no_times") && !c->gives_all &&

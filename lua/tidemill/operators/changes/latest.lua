@@ -91,7 +91,7 @@ function M.describe(node)
          has_deadlines = not node.windowed,
          marked_table = node.reads_envelopes and (node.only_table or ""),
          has_no_times = not (node.ttl or node.event or node.windowed),
-         repeats_end_at_ledgers = node.repeats_end_at_ledgers,
+         repeats_end_at_ledgers = node.repeats_end_at_ledgers, judged_ms = node.judged_ms,
       },
    }
 end
