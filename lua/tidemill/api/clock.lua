@@ -94,7 +94,7 @@ function M.add(mill, spec)
    end
 
    function mill.passed(time)
-      if not time or type(time) == "table" and marks.is_null(time) then return false end
+      if not time or rawequal(time, "") or rawequal(time, marks.null) then return false end
       local has_passed = ask("passed", to_ms(time))
       return has_passed
    end

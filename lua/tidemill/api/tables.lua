@@ -26,6 +26,7 @@ local M = {}
 M.why_no_rows = "a mill.table has rows while the job runs, not while the script is loaded"
 
 local TABLES_MAX = 64 -- LIMIT_SIDE_TABLES_MAX
+local FOLLOWED_REFRESH_MS = 60000
 local BY_KEY = 0      -- enum mill_side_search
 
 local FORMAT_OF = {} -- by the ending of a file's name
@@ -322,7 +323,7 @@ local function of_query(place, given, is_test)
    end
    return {
       path = "the query", settings = settings, options = { format = "json" },
-      shape = shapes.check(checked, true),
+      shape = shapes.check(checked, true), lacks_refresh = given.refresh == nil,
    }
 end
 
@@ -374,6 +375,7 @@ end
 function M.describe(tables, spelled, tested)
    local list = {}
    for i, t in ipairs(tables) do
+      if t.is_followed and t.lacks_refresh then t.settings.refresh = FOLLOWED_REFRESH_MS end
       list[i] = formats.describe(t.options, {
          path = t.path, shape = t.shape, label = t.label, encoding = t.options.encoding,
          settings = t.settings, beside = t.beside, is_followed = t.is_followed,

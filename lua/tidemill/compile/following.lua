@@ -15,6 +15,8 @@ local READS_CLOCK = "%s: it reads the clock only when a row changes, so its resu
 local KEEPS_VALUES = "%s: when the table %s is edited, rows that have not changed keep its old "
    .. "values. Give mill.table `corrects = true` to correct them, or `corrects = false` to keep "
    .. "the value of the moment"
+local ASKS_ONCE = "%s: it asks the clock only once for each event, and %s keeps the answer. To "
+   .. "follow the clock, put latest() before it. If one answer is meant, compare with mill.now()"
 local FINAL_ROWS = "%s: it cannot follow the clock, because %s. To ask the clock once for each "
    .. "version, put updates() before it. To follow it, keep the rows under a key of their own: "
    .. ":updates():map_to_pair(...):latest()"
@@ -40,6 +42,28 @@ local function stays(node, readers)
       if next_node.changes and stays(next_node, readers) then return true end
    end
    return false
+end
+
+--- The stage that keeps, without a window, what it makes of a node's events.
+---@param node table
+---@param readers table
+---@return table? keeper
+local function find_keeper(node, readers)
+   if node.stage then return node.changes and not node.windowed and node or nil end
+   for _, reader in ipairs(readers[node]) do
+      local keeper = not reader.node.reads_changes and find_keeper(reader.node, readers)
+      if keeper then return keeper end
+   end
+end
+
+--- Warn of a step that asks the clock about events, if the answer then stays in a changing row.
+---@param node table reads events
+---@param readers table
+local function check_events(node, readers)
+   local keeper, functions = find_keeper(node, readers), { node.fn or false }
+   for i, part in ipairs(node.parts or {}) do functions[i + 1] = part.fn or false end
+   if not (keeper and moments.of(functions).awaits) then return end
+   doubts.at_start(node, ASKS_ONCE:format(step_names.of(node), step_names.label(keeper)))
 end
 
 ---@param node table
@@ -96,6 +120,7 @@ end
 ---@param readers table
 local function check_node(node, readers)
    local before = inputs.of(node)[1] or {}
+   if node.input and not before.changes then check_events(node, readers) end
    if node.changes and stays(node, readers) then
       check_step(node, moments.of_results(node), node.changes)
    end

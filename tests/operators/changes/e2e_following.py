@@ -177,3 +177,31 @@ def test_the_clock_does_not_run_ahead_with_the_batch_time(place):
     for number, ahead_ms in enumerate([-1000, 1_800_000, 3_600_000]):
         job.once([{"id": number, "due": now_ms + ahead_ms}])
         check_equal(sorted(table(place)), [0], f"after run {number}")
+
+
+@pytest.mark.gate
+def test_a_mistake_in_a_table_does_not_stop_the_job(place):
+    job = rated(place, 1000)
+    place.write("rates.csv", "cur,rate\nusd,2\nCHF,5\n")
+    job.wait_for_batches(3)
+    check_equal(table(place), {"all": 2500}, "without the rows that fail")
+    place.write("rates.csv", "cur,rate\nUSD,3\nCHF,5\n")
+    job.wait_for_batches(3)
+    check_equal(table(place), {"all": 4000}, "when the table is right")
+    job.stop()
+
+
+@pytest.mark.gate
+def test_a_query_that_rows_follow_runs_again_by_default(place):
+    def write(sql):
+        with contextlib.closing(sqlite3.connect(place / "rates.db")) as db:
+            db.executescript(sql)
+    write("CREATE TABLE rates (cur, rate); INSERT INTO rates VALUES ('USD', 2)")
+    script = """local rates = mill.table("rates.db", { query = "SELECT * FROM rates", corrects = true })
+       events:key_by("cur"):latest():map_values(o -> rates[o.cur].rate):to_files("out")"""
+    job = SteppedJob(place, script, options="").start()
+    job.feed([{"cur": "USD"}])
+    write("UPDATE rates SET rate = 3")
+    job.running.advance(ms=65_000)
+    check_equal(table(place), {"USD": 3}, "after a minute")
+    job.stop()

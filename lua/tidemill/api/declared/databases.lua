@@ -130,7 +130,8 @@ return {
             refresh = {
                type = "duration", default = "forever", forever = true,
                help = "How long to wait before running the query again. The job keeps running "
-                  .. "during the query, and switches to the new rows between two batches.",
+                  .. "during the query, and switches to the new rows between two batches. If the "
+                  .. 'table [corrects rows](tables.md#correcting-rows), the default is `"1m"`.',
             },
             sample = {
                type = "string",
