@@ -122,8 +122,11 @@ def check_key(home, group, key, records):
         if (group, name) == ("batches", "count"):
             check_equal(own, [], "an operator without keys")
             continue
+        if name == "as_of":  # the table's versions come from a shuffle, under other keys
+            own = [e for e in own if e["kind"] != "record" or e.get("side") == "left"]
         arrived = [json.loads(e["input"]["record"]) for e in only(own, "record")]
-        check_equal(sorted(r["i"] for r in arrived), [r["i"] for r in mine], f"records of {name}")
+        wanted = [r["i"] for r in mine if name != "as_of" or r["left"]]
+        check_equal(sorted(r["i"] for r in arrived), wanted, f"records of {name}")
         written = [json.loads(row) for row in home.rows(name)]
         told = [e["row"] for e in only(own, "row") if e["to"].startswith("to_files")]
         if name == "timers":
@@ -170,6 +173,8 @@ def test_windows_over_batches_tell_the_same(place):
 @pytest.mark.quick
 def test_joins_tell_their_sides(place):
     for e in only(check_kinds(place, "joins"), "record"):
+        if '"as_of.' in e["operator"]:  # the steps of its table have one input
+            continue
         check_equal(e["side"], "left" if e["value"]["left"] else "right", "the side")
 
 

@@ -173,8 +173,8 @@ end
 ---@param row table
 ---@return table parts
 local function lineage(t, node, row)
-   local terms = t.terms
-   t:rule("late for", node.late_for.kind)
+   local terms, stage = t.terms, node.late_for
+   t:rule("late_records", stage.window and stage.window.kind or step_names.of(stage))
    return { key = terms.NIL, window = terms.NIL, time = terms.NIL, value = terms.table {
       operator = terms.symbol("operator"), side = node.side and terms.constant(node.side),
       key = row.key, value = node.input.wraps and terms.field(row.value, 2) or row.value,
