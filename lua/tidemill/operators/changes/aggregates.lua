@@ -85,22 +85,28 @@ function M.adapt(node, input, is_new)
    node[is_released and "row_time" or "event"] = inference.time_of(input)
 end
 
+--- Whether a node's groups outlast the rows of its input. A window that only regroups those of its
+--- input expires with them.
+---@param node table
+---@return boolean
+local function outlasts_input(node)
+   return node.window.is_endless or not traced.follows_input(node)
+end
+
 --- Whether results depend on rows that a refresh does not give again.
 ---@param node table
 ---@return true?
 local function outlives_rows(node)
    local changes = node.input.changes
    local may_settle = changes.has_events or changes.for_ms < math.huge
-   return may_settle and not traced.follows_input(node) or nil
+   return may_settle and outlasts_input(node) or nil
 end
 
---- Whether a node is to be told of rows that become final. A window that only regroups those of its
---- input expires with them.
+--- Whether a node is to be told of rows that become final.
 ---@param node table
 ---@return true?
 local function drops_final_rows(node)
-   local outlasts = node.window.is_endless or not traced.follows_input(node)
-   return outlasts and not node.merges_windows and parts.drop_final_rows(node) or nil
+   return outlasts_input(node) and not node.merges_windows and parts.drop_final_rows(node) or nil
 end
 
 ---@param node table
