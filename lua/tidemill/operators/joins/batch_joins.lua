@@ -65,7 +65,7 @@ function M.add(join, stream, other)
    end
    return stages.add_node(sides, {
       kind = join.kind, keyed = true, keeps_left = join.keeps[1], keeps_right = join.keeps[2],
-      gives_for = sides.node.gives_for,
+      gives_for = sides.node.gives_for, pairs_sides = true,
    })
 end
 

@@ -56,13 +56,21 @@ end
 ---@return boolean
 local function may_share_keys(node)
    local operator = operators.of(node)
-   if not operator or node.stands_for or node.title then return false end
+   if not operator or node.stands_for or node.title or node.pairs_sides then return false end
    return operator.role ~= nil or node.kind == "map_keys"
 end
 
 ---@param node table
 local function refuse_shared_keys(node)
    fail("after %s, several results may have the same key and window. %s", label_of(node), REGROUP)
+end
+
+--- The inputs that decide whether a node's results share keys. For a join, these are its sides.
+---@param node table
+---@return table[]
+local function steps_before(node)
+   if node.pairs_sides then return inputs.of(node.input) end
+   return node.window and {} or inputs.of(node)
 end
 
 --- Refuse the steps since the window after which the earlier result would be ambiguous, or might
@@ -75,7 +83,7 @@ local function check_way(node)
       fail("in a cluster, %s may let a key's results overtake each other. %s", label_of(node),
          REGROUP)
    end
-   for _, input in ipairs(node.window and {} or inputs.of(node)) do
+   for _, input in ipairs(steps_before(node)) do
       if input.windowed then check_way(input) end
    end
 end
