@@ -8,6 +8,7 @@ local marshal = require "tidemill.values.marshal"
 local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
 local values = require "tidemill.values.values"
+local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
 local type, error = type, error
@@ -121,6 +122,16 @@ function M.to_score(v)
    if numbers.is_exact(v) then return (results.to_number(v)) end
    encode(v)
    return (ffi.string(C.mill_buffer_data(key), C.mill_buffer_size(key)))
+end
+
+--- Refuse a row as its own score in top_keys(n).
+---@param v any
+---@param n integer
+function M.refuse_row(v, n)
+   if type(v) == "table" and not v[1] or views.is_view(v) then
+      error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
+         :format(n), 0)
+   end
 end
 
 --- Whether a score comes before another one in top. A number comes before any other score.

@@ -9,7 +9,6 @@ local results = require "tidemill.api.results"
 local rows = require "tidemill.operators.changes.rows"
 local summary = require "tidemill.api.stages.summary"
 local values = require "tidemill.values.values"
-local views = require "tidemill.values.views"
 
 local C, quoted = abi.C, summary.quoted
 
@@ -253,10 +252,7 @@ local function make_tools(linker, node)
       give(row, origin)
    end
    function tools.to_rank(score)
-      if not node.fn and (type(score) == "table" and not score[1] or views.is_view(score)) then
-         error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
-            :format(node.n), 0)
-      end
+      if not node.fn then order.refuse_row(score, node.n) end
       return order.to_score(score)
    end
    tools.type, tools.f = type, {}

@@ -17,6 +17,7 @@ local values = require "tidemill.values.values"
 local window_zones = require "tidemill.api.window_zones"
 
 local has_fields, null, with = target_keys.has_fields, values.null, records.with
+local label_of = step_names.label
 
 local M = {}
 
@@ -26,10 +27,6 @@ local REGROUP = "Put with_previous before it, or one result for each key and win
    .. "as in :by_window():sum():with_previous()"
 
 local function fail(format, ...) options.fail("with_previous: " .. format, ...) end
-
----@param node table
----@return string
-local function label_of(node) return ("%s at %s"):format(step_names.of(node), node.line) end
 
 --- The windows of a node's results, if each has an earlier one.
 ---@param input table

@@ -11,22 +11,11 @@ local order = require "tidemill.api.order"
 local records = require "tidemill.values.records"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local values = require "tidemill.values.values"
-local views = require "tidemill.values.views"
 
 local type, error, abs, has_fields = type, error, math.abs, target_keys.has_fields
-local is_view, null, to_score = views.is_view, values.null, order.to_score
+local null, to_score = values.null, order.to_score
 
 local M = {}
-
---- Refuse a row as its own score.
----@param v any
----@param n integer
-function M.check_value(v, n)
-   if type(v) == "table" and not v[1] or is_view(v) then
-      error(('needs a number to sort by, not a row; name its field: top_keys(%d, "n")')
-         :format(n), 0)
-   end
-end
 
 --- The key under which the rows of a group with one score meet. A decimal is another key than the
 --- number that it equals, but the two tie.
@@ -86,7 +75,7 @@ function placed.write(w, node)
    if node.fn then
       score = ("(%s(%s, %s))"):format(w:function_of(node), w.value, w.key)
    else
-      w:add("%s(%s, %d)", w:constant("check_ranked", M.check_value), w.value, node.count)
+      w:add("%s(%s, %d)", w:constant("check_ranked", order.refuse_row), w.value, node.count)
    end
    local group = node.is_list and "{" .. table.concat(parts, ", ") .. "}" or parts[1] or '"all"'
    local place = node.input.changes and w:constant("to_sorted_place", to_sorted_place)

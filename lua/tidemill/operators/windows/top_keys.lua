@@ -9,7 +9,6 @@ local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
 local order = require "tidemill.api.order"
-local rank_rows = require "tidemill.operators.windows.rank_rows"
 local ranking = require "tidemill.operators.windows.ranking"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
@@ -83,7 +82,7 @@ local function make_acc(linker, node)
    function acc.init() return {} end
    function acc.add(list, v, k, time, i)
       local score = v
-      if f then score = f(v, k) else rank_rows.check_value(v, n) end
+      if f then score = f(v, k) else order.refuse_row(v, n) end
       score = order.to_score(score)
       if list[n] and loses(score, k, list[n]) then return end
       local entry = make_entry(v, time, i)
