@@ -43,3 +43,8 @@ bool counter_fall_is_costly(double from, double to, double range)
 {
     return to < from && 10 * counter_increase(from, to, range) > from;
 }
+
+bool counter_dwarfs(double rise, double rise_ms, double next, double next_ms)
+{
+    return next > 0 && rise > 100 * next && rise * next_ms > 100 * next * rise_ms;
+}

@@ -29,5 +29,8 @@ bool counter_rolls_over(double from, double to, double range);
 /** Returns what a counter has counted between two true readings. */
 double counter_increase(double from, double to, double range);
 
+/** Whether a counter has risen over a hundred times as fast as it does next. */
+bool counter_dwarfs(double rise, double rise_ms, double next, double next_ms);
+
 /** Whether a leap is a fall that would count as more than a tenth of all that the counter had. */
 bool counter_fall_is_costly(double from, double to, double range);

@@ -147,8 +147,10 @@ static void believe_leap(struct meter *m, struct meter_key *k, uint32_t series)
 {
     struct meter_series *s = &k->series[series];
     double before = s->value;
+    uint64_t before_ms = s->read_ms;
     believe(m, k, series, s->other_ms, s->other);
     s->doubt = METER_LEAPT;
+    s->other_ms = before_ms;
     s->other = before;
 }
 
@@ -186,20 +188,59 @@ static bool is_back(const struct meter_series *s, double value)
                : s->doubt == METER_LEAPT && counter_is_glitch(s->other, s->value, value);
 }
 
+static bool has_leapt(const struct meter_series *s)
+{
+    return s->doubt == METER_LEAPT || s->doubt == METER_STAYS;
+}
+
+/* A false 0 at the start, or two wrong readings in a row, pass for true. Then the counter goes on
+ * far more slowly than it has risen, or falls back to where it was. */
+static bool shows_jump(const struct meter_series *s, uint64_t time_ms, double value)
+{
+    if (!has_leapt(s) || s->value <= s->other) {
+        return false;
+    }
+    if (counter_leaps(s->value, value) && s->other > 0 && counter_is_near(value, s->other)) {
+        return true;
+    }
+    return counter_dwarfs(s->value - s->other, (double)(s->read_ms - s->other_ms), value - s->value,
+                          (double)(time_ms - s->read_ms));
+}
+
+/* Count a reading that is neither a leap nor a dip. */
+static void count_rise(struct meter *m, struct meter_key *k, uint32_t series, double value)
+{
+    struct meter_series *s = &k->series[series];
+    if (value == 0) {
+        s->doubt = s->doubt == METER_SURE ? METER_SURE : METER_ZEROED;
+    } else if (s->value == 0) {
+        s->doubt = METER_STAYS;
+        s->other = 0;
+        s->other_ms = s->read_ms;
+    } else {
+        s->doubt = has_leapt(s) && value == s->value ? METER_STAYS : METER_SURE;
+    }
+    count(m, k, series, k->last_ms, value, value - s->value);
+}
+
 static void judge(struct meter *m, struct meter_key *k, uint32_t series, double value)
 {
     struct meter_series *s = &k->series[series];
     if (is_back(s, value)) {
         take_back(m, k, series, value);
-    } else if (counter_leaps(s->value, value)) {
+        return;
+    }
+    if (shows_jump(s, k->last_ms, value)) {
+        tell(m, METER_JUMP, series, s->read_ms);
+    }
+    if (counter_leaps(s->value, value)) {
         doubt_leap(m, k, series, value);
     } else if (value < s->value) {
         tell(m, s->doubt == METER_DIPPED ? METER_LONG_DIP : METER_GLITCH, series, s->read_ms);
         count(m, k, series, k->last_ms, s->value, 0);
         s->doubt = METER_DIPPED;
     } else {
-        count(m, k, series, k->last_ms, value, value - s->value);
-        s->doubt = s->doubt != METER_SURE && value == 0 ? METER_ZEROED : METER_SURE;
+        count_rise(m, k, series, value);
     }
 }
 

@@ -64,6 +64,7 @@ enum meter_doubt {
     METER_LEAPT,  /**< `value` is a leap from `other` that has been counted */
     METER_ZEROED, /**< the counter has fallen from `other`, and each reading since was 0 */
     METER_DIPPED, /**< the latest reading was below `value` */
+    METER_STAYS, /**< it has leapt from `other` or risen from 0, and each reading since was equal */
 };
 
 struct meter_series {
@@ -71,7 +72,7 @@ struct meter_series {
     enum meter_doubt doubt;
     uint64_t read_ms; /**< of the latest reading that counts */
     double value;
-    uint64_t other_ms;
+    uint64_t other_ms; /**< of `other` */
     double other;
     uint64_t time_ms; /**< it adds nothing before this time any more; at least read_ms */
     uint64_t end_ms;  /**< of the pane that time_ms is in */
@@ -97,6 +98,7 @@ enum meter_event_kind {
     METER_GLITCH,
     METER_LONG_DIP,   /**< a glitch that follows a dip */
     METER_TAKEN_BACK, /**< a glitch whose increase a window has got */
+    METER_JUMP,       /**< a counted leap that later readings make unlikely */
     METER_FORGOTTEN,  /**< a series has rested or held for forget_ms */
     METER_UNDECIDED,  /**< no reading has followed a costly fall, by max_gap or the end of the input
                        */

@@ -13,6 +13,8 @@ static const struct metric of_readings[] = {
      "Counter decreases that no reading followed within max_gap.", AS_IS},
     {"tidemill_readings_forgotten_total", "readings.forgotten",
      "Counters and states without a reading for forget_after.", AS_IS},
+    {"tidemill_readings_jumps_total", "readings.jumps",
+     "Leaps of counters that were counted, and are probably wrong.", AS_IS},
     {0},
 };
 

@@ -14,7 +14,7 @@
 #define HAS_MORE     ((uint64_t)1 << 63) /* in the id of a series */
 
 const struct value_type meter_value_type = {.indexed_at = 0, .keys_recur = true};
-static const struct note_type note_of_counts = {NOTE_OF_COUNTS, .numbers = 6, .added = 3};
+static const struct note_type note_of_counts = {NOTE_OF_COUNTS, .numbers = 7, .added = 4};
 
 static int damaged(struct error *e)
 {
@@ -35,7 +35,7 @@ static bool has_more(const struct meter_series *s)
 
 static bool is_sound_series(const struct meter_series *s, uint64_t last_ms)
 {
-    return (s->phase == METER_LIVE || s->phase == METER_RESTS) && s->doubt <= METER_DIPPED &&
+    return (s->phase == METER_LIVE || s->phase == METER_RESTS) && s->doubt <= METER_STAYS &&
            s->read_ms <= s->time_ms && s->time_ms <= last_ms &&
            (s->doubt != METER_WAITS || (s->time_ms <= s->other_ms && s->other_ms <= last_ms));
 }
@@ -180,6 +180,7 @@ int meter_counts_add(const struct stage_task *t, struct meter_counts more, struc
     sum.glitches += more.glitches;
     sum.undecided += more.undecided;
     sum.forgotten += more.forgotten;
+    sum.jumps += more.jumps;
     state_note_write(STATE_OF(t), &note_of_counts, &sum);
     return rc < 0 ? rc : 0;
 }
@@ -189,13 +190,14 @@ void meter_pack_figures(const struct state_place *at, uint32_t shards, struct bu
     struct meter_counts sum = {0};
     state_note_sum(at, shards, &note_of_counts, &sum);
     msgpack_add_name(into, "readings");
-    mill_pack_map(into, 6);
+    mill_pack_map(into, 7);
     msgpack_add_number(into, "gaps", (double)sum.gaps);
     msgpack_add_number(into, "resets", (double)sum.resets);
     msgpack_add_number(into, "roll_overs", (double)sum.roll_overs);
     msgpack_add_number(into, "glitches", (double)sum.glitches);
     msgpack_add_number(into, "undecided", (double)sum.undecided);
     msgpack_add_number(into, "forgotten", (double)sum.forgotten);
+    msgpack_add_number(into, "jumps", (double)sum.jumps);
 }
 
 /* --- from outside --- */

@@ -24,6 +24,7 @@ struct meter_counts {
     uint64_t glitches;
     uint64_t undecided;
     uint64_t forgotten;
+    uint64_t jumps;
 };
 
 /**

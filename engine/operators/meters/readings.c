@@ -146,6 +146,7 @@ static const char *const warnings[METER_EVENT_KINDS] = {
     [METER_HIGH_RESET] = "on_high_reset",
     [METER_LONG_DIP] = "on_long_dip",
     [METER_TAKEN_BACK] = "on_taken_back",
+    [METER_JUMP] = "on_jump",
     [METER_FORGOTTEN] = "on_forgotten",
     [METER_UNDECIDED] = "on_undecided",
 };
@@ -187,6 +188,7 @@ static struct meter_counts counts_of(const uint64_t *events)
         .glitches = events[METER_GLITCH] + events[METER_LONG_DIP] + events[METER_TAKEN_BACK],
         .undecided = events[METER_UNDECIDED],
         .forgotten = events[METER_FORGOTTEN],
+        .jumps = events[METER_JUMP],
     };
 }
 

@@ -8,6 +8,7 @@ local COUNTS = {
    { "glitch", "glitches", name = "glitches" },
    { "decrease left undecided", "decreases left undecided", name = "undecided" },
    { "forgotten", "forgotten", name = "forgotten" },
+   { "unlikely jump", "unlikely jumps", name = "jumps" },
 }
 
 ---@param printing table

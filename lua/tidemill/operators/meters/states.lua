@@ -5,11 +5,15 @@ local doubts = require "tidemill.api.doubts"
 local is_view = require("tidemill.values.views").is_view
 local null = require("tidemill.values.marks").null
 local records = require "tidemill.values.records"
+local set_of = require("tidemill.values.collections").set_of
 local similar = require "tidemill.api.similar"
 
 local M = {}
 
 local NILS_MAX, SKIPS_MAX = 100, 1024 -- records, until a job that goes on warns
+--- The usual names of the field that tells what a message is about.
+local KIND_NAMES = set_of "kind type event event_type message_type msg_type topic metric \z
+   measurement signal sensor tag name"
 
 --- Whether a value is a record that has nothing under a name. As for a field's name in place of the
 --- function, null and "" are nothing.
@@ -56,7 +60,7 @@ local function fields_read(f)
    local summary = analysis.of(f)
    local fields, has_computed = summary:fields_read(1)
    local is_quiet = has_computed and select(2, summary:tame())
-   if not is_quiet or summary:effects().reads_side_table then return fields end
+   if not is_quiet or next(summary:effects().side_tables) then return fields end
    local seen = {}
    for _, field in ipairs(fields) do seen[field.path[1]] = true end
    pcall(f, setmetatable({}, { __index = function(_, name)
@@ -118,6 +122,9 @@ local NEVER_FALSE = "%s: the function of time_in has returned nil, but never fal
 local PARTLY = "%s: a record lacks %s, and ends the state, since the function of time_in returns "
    .. 'false. To skip such records, return nil, as in e.state and e.state == "run". If false is '
    .. 'right, give the field a default, as in (e.state or "")'
+local OTHER_KIND = "%s: a record with another %s ends the state, since the function of time_in "
+   .. "returns false for it. To skip such records, return nil, as in function(e) if e.%s == ... "
+   .. "then return ... end end. If false is right, compute it in a map_values before the window"
 local FIRST_EDITION = "%s: a record without %s ends the state, since time_in takes it for false. "
    .. 'To skip such records, put a filter before the window, or require "tidemill.v2"'
 
@@ -128,6 +135,26 @@ local function once(text)
    return function()
       if not is_said then doubts.say(text, text) end
       is_said = true
+   end
+end
+
+--- Make a function that sees each reading, and warns if `false` comes for another kind of message
+--- than `true` does, as with `e.kind == "state" and e.value == 1`.
+---@param fields tidemill.ReadField[]
+---@param label string
+---@return fun(v: any, x: any)?
+local function watch_kinds(fields, label)
+   local name
+   for _, field in ipairs(fields[2] and fields or {}) do
+      if KIND_NAMES[field.path[1]] and not field.path[2] then name = name or field.path[1] end
+   end
+   if not name then return nil end
+   local say, of_true, of_false = once(OTHER_KIND:format(label, name, name)), nil, nil
+   return function(v, x)
+      local is_missing, kind = lacks(v, name)
+      if is_missing or type(kind) ~= "string" and type(kind) ~= "number" then return end
+      if x then of_true = kind elseif kind ~= of_true then of_false = kind end
+      if of_true and of_false and of_true ~= of_false then say() end
    end
 end
 
@@ -143,7 +170,7 @@ function M.skipping(f, label, host, has_watermark)
    local skips = new_watch(host, ALL_SKIPPED:format(label, names_of(fields)), SKIPS_MAX)
    local nils = new_watch(host, NEVER_FALSE:format(label), NILS_MAX)
    local say_partly = once(PARTLY:format(label, names_of(expected)))
-   local is_first, is_unread = true, true
+   local is_first, is_unread, watch_kind = true, true, watch_kinds(fields, label)
    local function suspect_skip(v)
       -- After a restart or a reload, the latest change of a state may be long ago.
       if is_first and has_watermark() and not has_similar(v, fields) then
@@ -170,6 +197,7 @@ function M.skipping(f, label, host, has_watermark)
          if nils.is_open then nils.suspect() end
          return nil
       end
+      if watch_kind then watch_kind(v, x) end
       return x
    end
 end
