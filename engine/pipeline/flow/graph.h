@@ -247,12 +247,13 @@ struct graph_event {
 struct graph_ledger {
     uint32_t producer; /**< a stage, like the next */
     uint32_t reader;
-    uint8_t slot;       /**< among the reader's ledgers, from 0 */
-    bool is_last;       /**< of these */
-    uint64_t hash;      /**< of all that decides what a row becomes; never 0 */
-    bool has_windows;   /**< the producer's rows have windows, which are a part of their ids */
-    bool wants_repeats; /**< the reader gets CHANGE_REPEATED */
-    bool wants_settled; /**< ...CHANGE_SETTLED */
+    uint8_t slot;         /**< among the reader's ledgers, from 0 */
+    bool is_last;         /**< of these */
+    uint64_t hash;        /**< of all that decides what a row becomes; never 0 */
+    bool has_windows;     /**< the producer's rows have windows, which are a part of their ids */
+    bool wants_repeats;   /**< the reader gets CHANGE_REPEATED... */
+    bool repeats_refresh; /**< ...also for the unchanged rows of a refresh */
+    bool wants_settled;   /**< ...CHANGE_SETTLED */
     /** The row of a key that running() forgets is settled, not withdrawn. */
     bool keeps_forgotten;
     bool keeps_failed; /**< a row stands if a function fails for its next version */

@@ -472,6 +472,7 @@ static void read_ledger(lua_State *L, struct arena *arena, void *element)
     l->hash = (uint64_t)get_number(L, "hash") + 1;
     l->has_windows = values_flag(L, -1, "has_windows");
     l->wants_repeats = values_flag(L, -1, "wants_repeats");
+    l->repeats_refresh = values_flag(L, -1, "repeats_refresh");
     l->wants_settled = values_flag(L, -1, "wants_settled");
     l->keeps_forgotten = values_flag(L, -1, "keeps_forgotten");
     l->keeps_failed = values_flag(L, -1, "keeps_failed");

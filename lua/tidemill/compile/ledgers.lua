@@ -3,6 +3,7 @@
 ---
 --- A node has `changes` if its rows change, and a stage has `reads_changes` if it takes rows back.
 --- `computes` lists the values and functions, beside `fn`, on which a node's rows depend.
+--- `repeats_for` is a function after it. When that changes, a refresh repeats all rows.
 --- `forgets` says for each input of a stage whether it tells expired rows from withdrawn ones.
 local computed = require "tidemill.compile.computed"
 local field_names = require "tidemill.api.field_names"
@@ -198,6 +199,7 @@ local function hash_of(ledger)
       }
    end
    if ledger.follower then all[#all + 1] = { ledger.follows_tables[1] ~= nil } end
+   all[#all + 1] = ledger.nodes[1].repeats_for
    return computed.hash(all)
 end
 
@@ -215,7 +217,7 @@ function M.describe(plan)
          wants_repeats = reader.wants_repeats, wants_settled = reader.wants_settled,
          keeps_forgotten = reader.keeps_forgotten or (reader.forgets or {})[ledger.input + 1],
          keeps_failed = reader.keeps_failed, follows_clock = ledger.follows_clock,
-         follows_tables = ledger.follows_tables,
+         follows_tables = ledger.follows_tables, repeats_refresh = reader.repeats_for ~= nil,
       }
       list[i].need, list[i].makers = kept_fields.of_ledger(ledger, reader)
    end

@@ -32,6 +32,20 @@ local function keeps_well(node)
    return is_kept
 end
 
+--- Whether a changed `when` must get all current rows again: it follows the clock or a table, and
+--- a healthy key may have no state. A repeated row would restart `forget_after`.
+---@param checked table the alert's options
+---@param before table the node of its changing rows
+---@return boolean?
+function M.needs_rows(checked, before)
+   if checked.silent_after or checked.forget_after or before.windowed then return false end
+   local moment = moments.of { checked.when }
+   for _, t in ipairs(moment.tables) do
+      if tables.corrects(t, before.job) then return true end
+   end
+   return moment.awaits
+end
+
 --- The tables whose edits have the keys judged again.
 ---@param node table
 ---@param moment tidemill.Moment
@@ -67,6 +81,7 @@ function M.review(node)
       corrects = corrects or tables.corrects(t, node.job)
    end
    node.may_wake, node.keeps_well = moment.may_await, keeps_well(node)
+   if node.shown and M.needs_rows(node.alert, node.shown) then node.shown.repeats_for = node.fn end
    node.follows_tables = corrects and follow(edited) or nil
    -- In the first edition, `when` follows all tables, whatever the analysis has found.
    local follows_all = node.fn and not moment.tables[1]

@@ -137,14 +137,18 @@ local function note_silence(before, silent_after)
 end
 
 --- Changing rows come with the time of their change, and tell when a key has none left. That is
---- not needed straight after running(), whose rows never go.
-local function follow_changes(stream, before)
+--- not needed straight after running(), whose rows never go, unless they may have to be repeated.
+local function follow_changes(stream, before, checked)
    if before.versions_from then
       inference.refuse(before.job, "alert_mistakes", "alert: %s gives a window again after each "
          .. 'batch, and each version is judged when the window has closed. Leave emit = "update" '
          .. "out, or in_time_order", before.versions_from)
    end
-   if not before.changes or before.changes.is_plain and not before.event then return stream end
+   if not before.changes then return stream end
+   local is_direct = before.changes.is_plain and not before.event
+   if is_direct and (before.changes.expire_in or not following.needs_rows(checked, before)) then
+      return stream
+   end
    local window = timing.window_of(before)
    return shown_rows.add(stream, "alert", "rows of alert", {
       tells_time = true, wants_repeats = true, event = before.event,
@@ -219,7 +223,8 @@ local function alert(stream, given)
       judges_rows = true, goes_by_clock = not before.event,
       awaits_snapshots = awaits_snapshots(before),
       slide = checked.slide, needs_output = true, gets_value_first = true }
-   local rows = follow_changes(stream, before)
+   local rows = follow_changes(stream, before, checked)
+   node.shown = rows ~= stream and rows.node or nil
    return time_order.add_order("alert", node, rows.node, before.event and "time"), rows
 end
 
