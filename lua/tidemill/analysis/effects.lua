@@ -107,6 +107,7 @@ local function note_loaded(effects, object)
    for _, value in ipairs(object.values) do
       local effect = library.effect_of(value)
       effects.awaits = effects.awaits or effect.awaits
+      effects.reads_clock = effects.reads_clock or library.tells_time(effect)
       effects.may_hide_calls = effects.may_hide_calls or effect.hides
       effects.prints = effects.prints or effect.prints
       effects.may_be_outer = effects.may_be_outer or effect.hides
@@ -121,8 +122,9 @@ function M.reads_clock(site)
    for _, callee in ipairs(ins.op:find("^CALL") and site.operands[1] or {}) do
       for _, value in ipairs(callee.values) do
          local effect = library.effect_of(value)
-         if effect.reads_clock and not effect.awaits then
-            return not ins.op:find("^CALLM") and #ins.reads <= (effect.takes_format and 2 or 1)
+         if library.tells_time(effect) then return true end
+         if effect.time_at then
+            return not ins.op:find("^CALLM") and #ins.reads <= effect.time_at
          end
       end
    end

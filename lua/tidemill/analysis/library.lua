@@ -26,7 +26,7 @@ local side_table_type = ffi.typeof("struct mill_lookup")
 ---@field reads_up_to integer? it reads a list up to this argument, or else to its end
 ---@field reads_clock boolean?
 ---@field awaits boolean? it reads the clock, and has its row computed again (api/clock.lua)
----@field takes_format boolean? its first argument is no time
+---@field time_at integer? with this argument, it does not read the clock
 ---@field is_random boolean?
 ---@field prints boolean? a person would notice if it ran twice
 ---@field is_unknown boolean? no optimization may rely on what it leaves unchanged
@@ -79,8 +79,9 @@ local EFFECTS = {
    ["mill.between"] = COMPUTES, ["mill.field"] = COMPUTES, ["mill.trim"] = COMPUTES,
    ["mill.lower"] = COMPUTES, ["mill.upper"] = COMPUTES,
 
-   ["mill.now"] = CLOCK, ["os.time"] = CLOCK, ["os.clock"] = CLOCK,
-   ["os.date"] = { reads_clock = true, takes_format = true },
+   ["mill.now"] = CLOCK, ["os.clock"] = CLOCK,
+   ["os.time"] = { reads_clock = true, time_at = 1 },
+   ["os.date"] = { reads_clock = true, time_at = 2 },
    ["mill.passed"] = AWAITS, ["mill.today"] = AWAITS,
    ["math.random"] = { is_random = true },
    print = PRINTS, ["io.*"] = PRINTS, ["os.execute"] = PRINTS,
@@ -164,6 +165,13 @@ function M.effect_of(value)
    -- LuaJIT adds table.clear when it is first required.
    return known[value] or rawequal(value, rawget(table, "clear")) and EFFECTS["table.clear"]
       or M.UNKNOWN
+end
+
+--- Whether a function reads the clock whatever its arguments are, and awaits no time.
+---@param effect tidemill.LibraryEffect
+---@return boolean?
+function M.tells_time(effect)
+   return effect.reads_clock and not (effect.awaits or effect.time_at)
 end
 
 --- Whether a function of the library gives the same for the same data, and does nothing else.

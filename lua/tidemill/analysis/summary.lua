@@ -226,11 +226,27 @@ local function reach(f, skips_rows)
    return seen, true
 end
 
+--- The tables and functions that a table leads to. If they are too many, only the nearest.
+---@param t table
+---@return table<any, true>
+function M.reach(t) return (reach(t)) end
+
 --- The tables and functions that it can reach. If they are too many, only the nearest.
 ---@return table<any, true>
 function Summary:reach()
    if self.f and not self.reached then self.reached, self.reaches_all = reach(self.f) end
    return self.reached or {}
+end
+
+--- Whether it may run code, or read a side table, that its effects do not show.
+---@return boolean
+function Summary:may_hide_calls()
+   if self:effects().may_hide_calls then return true end
+   for value in pairs(self:reach()) do
+      local index = type(value) == "table" and rawget(value, "__index")
+      if has_metamethod(value) or index and library.is_side_table(index) then return true end
+   end
+   return false
 end
 
 --- Whether it, or a function that it can reach, is too long for the analysis.

@@ -1,5 +1,6 @@
 --- What the functions of a step read of the *moment*, beside their row: the clock and side tables.
 --- Changing rows must be computed again when that changes (compile/following.lua).
+local environment = require "tidemill.api.environment"
 local field_names = require "tidemill.api.field_names"
 local library = require "tidemill.analysis.library"
 local summary = require "tidemill.analysis.summary"
@@ -41,14 +42,27 @@ end
 
 --- Where the analysis has not followed every call, all that a function can reach counts.
 ---@param moment tidemill.Moment
----@param known tidemill.Summary
-local function add_reachable(moment, known)
-   for holder in pairs(known:reach()) do
+---@param reached table<any, true>
+local function add_reachable(moment, reached)
+   for holder in pairs(reached) do
       local is_own = library.is_of_script(holder)
       local values = is_own and captured_by(holder) or type(holder) == "table" and holder or {}
       moment.may_await = moment.may_await or is_own and may_await(holder)
       for _, value in next, values do add_table(moment, value) end
    end
+end
+
+--- A function that calls `require` reaches the modules that the script has loaded.
+---@param moment tidemill.Moment
+---@param reached table<any, true>
+local function add_modules(moment, reached)
+   local modules, is_required = nil, false
+   for holder in pairs(reached) do
+      modules = modules or environment.modules_of(holder)
+      is_required = is_required or library.is_of_script(holder)
+         and summary.of(holder):mentions "require"
+   end
+   if modules and is_required then add_reachable(moment, summary.reach(modules)) end
 end
 
 ---@param moment tidemill.Moment
@@ -59,7 +73,16 @@ local function add_effects(moment, f)
    moment.awaits = moment.awaits or effects.awaits
    moment.reads_clock = moment.reads_clock or effects.reads_clock
    for handle in pairs(effects.side_tables) do add_table(moment, handle) end
-   if effects.may_hide_calls then add_reachable(moment, known) end
+   if not known:may_hide_calls() then return end
+   add_reachable(moment, known:reach())
+   add_modules(moment, known:reach())
+end
+
+---@param moment tidemill.Moment
+---@param effect tidemill.LibraryEffect
+local function add_of_library(moment, effect)
+   moment.awaits = moment.awaits or effect.awaits
+   moment.reads_clock = moment.reads_clock or library.tells_time(effect)
 end
 
 --- Add the functions in a value or in its lists. Those of the engine may wrap the script's.
@@ -73,7 +96,7 @@ local function add(moment, value, seen)
    if type(value) ~= "function" or seen[value] or field_names.of(value)[1] then return end
    seen[value] = true
    if library.is_of_script(value) then return add_effects(moment, value) end
-   moment.awaits = moment.awaits or library.effect_of(value).awaits
+   add_of_library(moment, library.effect_of(value))
    for _, inner in ipairs(library.is_known(value) and {} or captured_by(value)) do
       if type(inner) == "function" then add(moment, inner, seen) end
    end

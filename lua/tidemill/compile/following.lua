@@ -24,6 +24,11 @@ local IN_FOLD = "%s: its functions combine several rows, so they cannot follow %
    .. "depends on that into a map_values before it"
 local MIXED = "%s: it would read the table %s again, whose option is `corrects = false`, when %s "
    .. 'has the row computed again. Put :stamp("changed_at") between the two'
+local DEFINED_LATER = "%s: its function reaches %s through a variable that is set further down, "
+   .. "so its rows would not follow that. Define the helper or the table above this line"
+local NO_UPDATES = "updates: it emits no version when an edit of the table %s corrects a row. To "
+   .. "get these too, write changes(). If the events should keep the value of the moment, put "
+   .. "updates() before %s, or give mill.table `corrects = false`"
 
 ---@param node table
 ---@param format string its first blank is for the node's name
@@ -116,14 +121,53 @@ local function check_reader(node, changes)
    end
 end
 
+--- The steps after a node were chosen when it was added (operators/changes/inference.lua).
+---@param node table of changing rows
+---@param moment tidemill.Moment
+local function check_known_in_time(node, moment)
+   local changes = node.changes
+   if moment.awaits and not changes.awaits then fail(node, DEFINED_LATER, "the clock") end
+   for _, t in ipairs(moment.tables) do
+      local is_direct = changes.is_plain or t.corrects and changes.is_released
+      if is_direct and tables.corrects(t, node.job) then
+         fail(node, DEFINED_LATER, "the table " .. t.path)
+      end
+   end
+end
+
+--- Warn of each updates() that gets the rows of a step without the corrections of its table.
+---@param step table
+---@param t table
+---@param node table the step, or a later one
+---@param readers table
+local function check_updates(step, t, node, readers)
+   for _, reader in ipairs(readers[node]) do
+      local after = reader.node
+      if after.kind == "updates" then
+         doubts.at_start(after, NO_UPDATES:format(t.path, step_names.label(step)))
+      elseif after.changes and not after.reads_changes then
+         check_updates(step, t, after, readers)
+      end
+   end
+end
+
+---@param node table of changing rows
+---@param readers table
+local function check_results(node, readers)
+   local moment = moments.of_results(node)
+   check_known_in_time(node, moment)
+   if stays(node, readers) then check_step(node, moment, node.changes) end
+   for _, t in ipairs(moment.tables) do
+      if tables.corrects(t, node.job) then return check_updates(node, t, node, readers) end
+   end
+end
+
 ---@param node table
 ---@param readers table
 local function check_node(node, readers)
    local before = inputs.of(node)[1] or {}
    if node.input and not before.changes then check_events(node, readers) end
-   if node.changes and stays(node, readers) then
-      check_step(node, moments.of_results(node), node.changes)
-   end
+   if node.changes then check_results(node, readers) end
    if node.reads_changes and before.changes then check_reader(node, before.changes) end
    if node.judges_rows and (before.changes or before.reads_changes) then
       check_clock(node, moments.of { node.fn or false, node.other_fns })

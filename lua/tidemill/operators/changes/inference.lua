@@ -153,6 +153,7 @@ end
 local function note_moment(node, changes, job)
    local moment = moments.of_results(node)
    local is_new = moment.awaits -- no released script has it
+      or moment.may_await and editions.silences("clock_in_rows", job)
    for _, t in ipairs(moment.tables) do
       changes.is_plain = changes.is_plain and not tables.corrects(t, job)
       is_new = is_new or t.corrects

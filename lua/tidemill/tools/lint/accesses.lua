@@ -102,10 +102,13 @@ local function callee_of(site)
    return #callees == 1 and #callees[1].values == 1 and callees[1].values[1]
 end
 
---- Whether a call draws a random number, or reads the clock since it is given no time.
+--- Whether an instruction reads a side table, draws a random number, or reads the clock.
 ---@param site tidemill.Site
 ---@return boolean?
 local function varies(site)
+   for _, object in ipairs(site.ins.op:find("^TGET") and site.operands[1] or {}) do
+      if object.side_tables then return true end
+   end
    local effect = library.effect_of(callee_of(site))
    return effect.is_random or effect.awaits or effects.reads_clock(site)
 end
