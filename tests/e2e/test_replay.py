@@ -175,7 +175,8 @@ def test_joins_tell_their_sides(place):
     for e in only(check_kinds(place, "joins"), "record"):
         if '"as_of.' in e["operator"]:  # the steps of its table have one input
             continue
-        check_equal(e["side"], "left" if e["value"]["left"] else "right", "the side")
+        value = e["value"][-1] if isinstance(e["value"], list) else e["value"]  # after its ttl
+        check_equal(e["side"], "left" if value["left"] else "right", "the side")
 
 
 def test_operators_with_states_tell_the_same_and_their_timers(place):
