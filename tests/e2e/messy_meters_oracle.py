@@ -32,6 +32,7 @@ def counter_shares(readings: list[Reading], max_gap: int, rolls_over_at: int = 0
         return at or time, (at or time) + 1, Fraction(amount), time - since
 
     waits_from = since
+    zeros = 0  # in a row, that are one leap with the reading in hand
     for (time, value), (next_time, after) in itertools.pairwise([*readings[1:], (None, None)]):
         waits_from = time if time - waits_from > max_gap else waits_from
         if wrong_from is None and zeroed_from and LOW * zeroed_from <= value <= HIGH * zeroed_from:
@@ -47,10 +48,14 @@ def counter_shares(readings: list[Reading], max_gap: int, rolls_over_at: int = 0
             new, amount = value, counted(level, value, rolls_over_at)
             is_glitch = after is not None and after >= LOW * level and (value < level or after < LOW * value)
             is_in_time = after is not None and next_time - waits_from <= max_gap
-            is_costly = value < level and amount > level / 10
+            if value == after == 0 and is_in_time:
+                zeros += 1
+                continue
+            is_costly, is_repeated, zeros = value < level and amount > level / 10, zeros > 0, 0
             if is_glitch and (is_in_time or is_costly) or is_costly and after is None:
                 continue
-            wrong_from, zeroed_from = level if is_glitch else None, level if value == 0 else None
+            wrong_from = level if is_glitch and not is_repeated else None
+            zeroed_from = level if value == 0 else None
             if is_costly and not is_in_time:
                 yield share(time, amount, at=next_time)
                 since, level, is_late, waits_from = time, new, True, next_time
@@ -64,6 +69,16 @@ def state_shares(readings: list[Reading], forget_after: int, end: int) -> Iterat
         until = min(next_time, time + forget_after)
         if until > time:
             yield time, until, Fraction(value * (until - time)), until - time
+
+
+def with_late_states(arrivals: list[tuple[int, int, bool]]) -> list[Reading]:
+    """@param arrivals  the watermark before each reading, its time and its value"""
+    readings, newest = [], 0
+    for watermark, time, value in sorted(arrivals, key=lambda a: max(a[:2])):
+        if time >= newest:
+            readings.append((max(watermark, time), value))
+            newest = time
+    return readings
 
 
 def totals(shares: Iterable[Share], windows_in: Windows) -> dict[Window, tuple[Fraction, Fraction]]:

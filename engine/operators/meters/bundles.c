@@ -61,7 +61,7 @@ int mill_bundle_add(struct mill_shuffle *s, uint32_t *recent, const struct buffe
     uint32_t *at = &recent[hash % RECENT_COUNT];
     const struct shuffle_entry *latest = *at < lane->count ? lane->entries[*at] : NULL;
     uint32_t capacity = 1;
-    if (latest != NULL && s->origin.carried == NULL &&
+    if (latest != NULL && is_bundle(latest) && s->origin.carried == NULL &&
         slice_equal(key_of_entry(latest), buffer_slice(key))) {
         char *bytes = NULL; /* they are the shuffle's own copy */
         struct bundle_head head;

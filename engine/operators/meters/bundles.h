@@ -8,7 +8,7 @@
  *     bundle   count u32, width u32, `width` ids of series f64; then rows of a time and `width`
  *              readings, each f64, NaN for none; then room for more rows. In the machine's order
  *
- * Bundles are never stored. A record that is passed on, or that comes from a union, is in none.
+ * Bundles are never stored. A record that is passed on, late, or from a union is in none.
  *
  * @thread the host's worker
  */

@@ -48,3 +48,8 @@ bool counter_dwarfs(double rise, double rise_ms, double next, double next_ms)
 {
     return next > 0 && rise > 100 * next && rise * next_ms > 100 * next * rise_ms;
 }
+
+bool counter_soars(double from, double to)
+{
+    return from > 0 && to > 10 * from;
+}

@@ -3,6 +3,7 @@
  * digit. So a *leap*, a change by more than a tenth, is in doubt until the next reading decides:
  *
  *     100    0  101    a glitch: the 0 is left out
+ *     100  0 0  101    a glitch too: zeros in a row are one leap
  *     100    3    5    a reset: the counter has counted 3, and then 2
  *     100  999  101    a glitch
  *     100  999 1000    an increase
@@ -31,6 +32,9 @@ double counter_increase(double from, double to, double range);
 
 /** Whether a counter has risen over a hundred times as fast as it does next. */
 bool counter_dwarfs(double rise, double rise_ms, double next, double next_ms);
+
+/** Whether a counter that was above 0 has risen to over ten times its value. */
+bool counter_soars(double from, double to);
 
 /** Whether a leap is a fall that would count as more than a tenth of all that the counter had. */
 bool counter_fall_is_costly(double from, double to, double range);

@@ -128,19 +128,25 @@ static void count(struct meter *m, struct meter_key *k, uint32_t series, uint64_
     s->value = value;
 }
 
+static void tell_fall(const struct meter *m, uint32_t series, uint64_t time_ms, double from,
+                      double to)
+{
+    double range = m->rules[series].rolls_over_at;
+    bool is_high = m->rules[series].doubts_leaps && counter_fall_is_costly(from, to, range);
+    enum meter_event_kind reset = is_high ? METER_HIGH_RESET : METER_RESET;
+    tell(m, counter_rolls_over(from, to, range) ? METER_ROLL_OVER : reset, series, time_ms);
+}
+
+/* Only the reading after the zeros shows whether a fall to 0 was a reset, so `judge` tells that. */
 static void believe(struct meter *m, struct meter_key *k, uint32_t series, uint64_t read_ms,
                     double value)
 {
     const struct meter_series *s = &k->series[series];
-    double range = m->rules[series].rolls_over_at;
-    if (value < s->value) {
-        bool is_high =
-            m->rules[series].doubts_leaps && counter_fall_is_costly(s->value, value, range);
-        enum meter_event_kind reset = is_high ? METER_HIGH_RESET : METER_RESET;
-        tell(m, counter_rolls_over(s->value, value, range) ? METER_ROLL_OVER : reset, series,
-             s->read_ms);
+    const struct meter_rule *rule = &m->rules[series];
+    if (value < s->value && (value > 0 || !rule->doubts_leaps)) {
+        tell_fall(m, series, s->read_ms, s->value, value);
     }
-    count(m, k, series, read_ms, value, counter_increase(s->value, value, range));
+    count(m, k, series, read_ms, value, counter_increase(s->value, value, rule->rolls_over_at));
 }
 
 static void believe_leap(struct meter *m, struct meter_key *k, uint32_t series)
@@ -149,7 +155,7 @@ static void believe_leap(struct meter *m, struct meter_key *k, uint32_t series)
     double before = s->value;
     uint64_t before_ms = s->read_ms;
     believe(m, k, series, s->other_ms, s->other);
-    s->doubt = METER_LEAPT;
+    s->doubt = s->doubt == METER_WAITS_AT_ZERO ? METER_ZEROED : METER_LEAPT;
     s->other_ms = before_ms;
     s->other = before;
 }
@@ -193,18 +199,31 @@ static bool has_leapt(const struct meter_series *s)
     return s->doubt == METER_LEAPT || s->doubt == METER_STAYS;
 }
 
-/* A false 0 at the start, or two wrong readings in a row, pass for true. Then the counter goes on
- * far more slowly than it has risen, or falls back to where it was. */
-static bool shows_jump(const struct meter_series *s, uint64_t time_ms, double value)
+/* A false first reading, or two wrong readings in a row, pass for true. Then the counter goes on
+ * far more slowly than it has leapt, or falls again. A costly reset has its own warning. */
+static bool shows_jump(const struct meter_series *s, double range, uint64_t time_ms, double value)
 {
-    if (!has_leapt(s) || s->value <= s->other) {
+    if (!has_leapt(s) || counter_fall_is_costly(s->other, s->value, range)) {
         return false;
     }
-    if (counter_leaps(s->value, value) && s->other > 0 && counter_is_near(value, s->other)) {
+    bool falls = value < s->value && counter_leaps(s->value, value);
+    bool is_undone = s->value > s->other && s->other > 0 && counter_leaps(s->value, value) &&
+                     counter_is_near(value, s->other);
+    if (is_undone || (falls && counter_soars(s->other, s->value) &&
+                      !counter_rolls_over(s->value, value, range))) {
         return true;
     }
-    return counter_dwarfs(s->value - s->other, (double)(s->read_ms - s->other_ms), value - s->value,
-                          (double)(time_ms - s->read_ms));
+    double next = falls ? counter_increase(s->value, value, range) : value - s->value;
+    return counter_dwarfs(counter_increase(s->other, s->value, range),
+                          (double)(s->read_ms - s->other_ms), next, (double)(time_ms - s->read_ms));
+}
+
+/* Far above the old value, a reading after several zeros fits both a glitch and a reset. */
+static void tell_guess(const struct meter *m, uint32_t series, double old, double value)
+{
+    if (value > old && counter_leaps(old, value)) {
+        tell(m, METER_GUESS, series, 0);
+    }
 }
 
 /* Count a reading that is neither a leap nor a dip. */
@@ -230,7 +249,11 @@ static void judge(struct meter *m, struct meter_key *k, uint32_t series, double 
         take_back(m, k, series, value);
         return;
     }
-    if (shows_jump(s, k->last_ms, value)) {
+    if (s->value == 0 && value > 0 && (s->doubt == METER_LEAPT || s->doubt == METER_ZEROED)) {
+        tell_fall(m, series, s->read_ms, s->other, 0);
+        tell_guess(m, series, s->other, value);
+    }
+    if (shows_jump(s, m->rules[series].rolls_over_at, k->last_ms, value)) {
         tell(m, METER_JUMP, series, s->read_ms);
     }
     if (counter_leaps(s->value, value)) {
@@ -244,18 +267,34 @@ static void judge(struct meter *m, struct meter_key *k, uint32_t series, double 
     }
 }
 
+static void decide_leap(struct meter *m, struct meter_key *k, uint32_t series, double next)
+{
+    struct meter_series *s = &k->series[series];
+    if (!counter_is_glitch(s->value, s->other, next)) {
+        believe_leap(m, k, series);
+        return;
+    }
+    if (s->doubt == METER_WAITS_AT_ZERO) {
+        tell_guess(m, series, s->value, next);
+    }
+    tell(m, METER_GLITCH, series, s->read_ms);
+    s->doubt = METER_SURE;
+}
+
 static void read_counter(struct meter *m, struct meter_key *k, uint32_t series, double value)
 {
     struct meter_series *s = &k->series[series];
-    bool waits = s->doubt == METER_WAITS;
+    bool waits = meter_waits(s);
     if ((waits ? s->other_ms : s->read_ms) == k->last_ms) {
         return; /* a second reading of one time would pass for a reset, or confirm a glitch */
     }
-    if (waits && counter_is_glitch(s->value, s->other, value)) {
-        tell(m, METER_GLITCH, series, s->read_ms);
-        s->doubt = METER_SURE;
-    } else if (waits) {
-        believe_leap(m, k, series);
+    if (waits && s->other == 0 && value == 0 && s->phase == METER_LIVE) {
+        s->doubt = METER_WAITS_AT_ZERO;
+        s->other_ms = k->last_ms;
+        return;
+    }
+    if (waits) {
+        decide_leap(m, k, series, value);
     }
     if (m->rules[series].doubts_leaps) {
         judge(m, k, series, value);
@@ -317,7 +356,7 @@ static void end_series(const struct meter *m, struct meter_key *k, uint32_t seri
 {
     struct meter_series *s = &k->series[series];
     give_piece(m, k, series, s->time_ms);
-    if (s->doubt == METER_WAITS) {
+    if (meter_waits(s)) {
         tell(m, METER_UNDECIDED, series, s->other_ms);
     }
     s->phase = m->rules[series].forget_ms > m->rules[series].gap_ms ? METER_RESTS : METER_ABSENT;
@@ -326,8 +365,16 @@ static void end_series(const struct meter *m, struct meter_key *k, uint32_t seri
 /* Whether a leap counts if no reading comes in time to decide. */
 static bool has_likely_leap(const struct meter_series *s, const struct meter_rule *rule)
 {
-    return s->doubt == METER_WAITS &&
-           !counter_fall_is_costly(s->value, s->other, rule->rolls_over_at);
+    return meter_waits(s) && !counter_fall_is_costly(s->value, s->other, rule->rolls_over_at);
+}
+
+static void believe_lone_leap(struct meter *m, struct meter_key *k, uint32_t series)
+{
+    const struct meter_series *s = &k->series[series];
+    if (counter_soars(s->value, s->other)) {
+        tell(m, METER_LONE_JUMP, series, s->other_ms);
+    }
+    believe_leap(m, k, series);
 }
 
 /* A pane cannot wait any longer for the series. */
@@ -336,7 +383,7 @@ static void pass_gap(struct meter *m, struct meter_key *k, uint32_t series)
     const struct meter_series *s = &k->series[series];
     reach(m, s->time_ms + m->rules[series].gap_ms + 1);
     if (has_likely_leap(s, &m->rules[series])) {
-        believe_leap(m, k, series);
+        believe_lone_leap(m, k, series);
     } else {
         tell(m, METER_GAP, series, s->time_ms);
         end_series(m, k, series);
@@ -396,7 +443,7 @@ static void finish_series(struct meter *m, struct meter_key *k, uint32_t series,
         return;
     }
     if (has_likely_leap(s, &m->rules[series])) {
-        believe_leap(m, k, series);
+        believe_lone_leap(m, k, series);
     }
     end_series(m, k, series);
 }
@@ -463,4 +510,28 @@ void meter_read(struct meter *m, struct meter_key *k, uint32_t series, double va
     }
     s->read_ms = k->last_ms;
     s->value = value;
+}
+
+void meter_begin_late(struct meter *m, struct meter_key *k, uint64_t from_ms)
+{
+    meter_advance(m, k, from_ms);
+    reach(m, from_ms);
+    k->last_ms = max_u64(k->last_ms, from_ms);
+}
+
+void meter_read_late(struct meter *m, struct meter_key *k, uint32_t series, double value,
+                     uint64_t read_ms)
+{
+    struct meter_series *s = &k->series[series];
+    check(read_ms <= k->last_ms);
+    bool is_outdated = (s->phase != METER_ABSENT && read_ms < s->read_ms) ||
+                       read_ms + m->rules[series].forget_ms < k->last_ms;
+    if (!holds(&m->rules[series]) || is_outdated) {
+        return;
+    }
+    if (s->phase == METER_LIVE) {
+        hold_until(m, k, series, k->last_ms);
+    }
+    meter_read(m, k, series, value);
+    s->read_ms = read_ms;
 }

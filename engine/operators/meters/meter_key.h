@@ -65,6 +65,7 @@ enum meter_doubt {
     METER_ZEROED, /**< the counter has fallen from `other`, and each reading since was 0 */
     METER_DIPPED, /**< the latest reading was below `value` */
     METER_STAYS, /**< it has leapt from `other` or risen from 0, and each reading since was equal */
+    METER_WAITS_AT_ZERO, /**< as METER_WAITS; the leap is several zeros, the last at other_ms */
 };
 
 struct meter_series {
@@ -79,6 +80,12 @@ struct meter_series {
     double amount;    /**< of that pane, and not given yet; likewise the next */
     uint64_t known_ms;
 };
+
+/** Whether `other` is a leap that has not been counted. */
+static inline bool meter_waits(const struct meter_series *s)
+{
+    return s->doubt == METER_WAITS || s->doubt == METER_WAITS_AT_ZERO;
+}
 
 struct meter_key {
     uint64_t last_ms; /**< of the latest record, or as far as a series has held */
@@ -99,6 +106,8 @@ enum meter_event_kind {
     METER_LONG_DIP,   /**< a glitch that follows a dip */
     METER_TAKEN_BACK, /**< a glitch whose increase a window has got */
     METER_JUMP,       /**< a counted leap that later readings make unlikely */
+    METER_LONE_JUMP,  /**< a tenfold rise that is counted, since no reading has followed in time */
+    METER_GUESS,      /**< after several zeros, a counter is far above its old value */
     METER_FORGOTTEN,  /**< a series has rested or held for forget_ms */
     METER_UNDECIDED,  /**< no reading has followed a costly fall, by max_gap or the end of the input
                        */
@@ -136,6 +145,14 @@ void meter_find_panes(struct meter *m, struct meter_key *k);
 void meter_begin_record(struct meter *m, struct meter_key *k, uint64_t time_ms);
 /** Takes a reading of the record that has begun. @param value  finite */
 void meter_read(struct meter *m, struct meter_key *k, uint32_t series, double value);
+/** Begins a late record, which counts from a time on. It opens no pane. */
+void meter_begin_late(struct meter *m, struct meter_key *k, uint64_t from_ms);
+/**
+ * Takes a late reading of a series that holds. It has no effect if the series has a newer one.
+ * @param read_ms  its own time, at most from_ms
+ */
+void meter_read_late(struct meter *m, struct meter_key *k, uint32_t series, double value,
+                     uint64_t read_ms);
 /** No more records before this time will come. */
 void meter_advance(struct meter *m, struct meter_key *k, uint64_t now_ms);
 /**

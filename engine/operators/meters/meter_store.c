@@ -35,9 +35,9 @@ static bool has_more(const struct meter_series *s)
 
 static bool is_sound_series(const struct meter_series *s, uint64_t last_ms)
 {
-    return (s->phase == METER_LIVE || s->phase == METER_RESTS) && s->doubt <= METER_STAYS &&
+    return (s->phase == METER_LIVE || s->phase == METER_RESTS) && s->doubt <= METER_WAITS_AT_ZERO &&
            s->read_ms <= s->time_ms && s->time_ms <= last_ms &&
-           (s->doubt != METER_WAITS || (s->time_ms <= s->other_ms && s->other_ms <= last_ms));
+           (!meter_waits(s) || (s->time_ms <= s->other_ms && s->other_ms <= last_ms));
 }
 
 /* @return its id */
@@ -205,9 +205,9 @@ void meter_pack_figures(const struct state_place *at, uint32_t shards, struct bu
 /* The latest reading that counts, what its pane has so far, and a reading that is in doubt. */
 static void show_series(const struct meter_series *s, struct buffer *into)
 {
-    mill_pack_map(into, s->doubt == METER_WAITS ? 5 : 4);
+    mill_pack_map(into, meter_waits(s) ? 5 : 4);
     msgpack_add_number(into, "amount", s->amount);
-    if (s->doubt == METER_WAITS) {
+    if (meter_waits(s)) {
         msgpack_add_number(into, "in_doubt", s->other);
     }
     msgpack_add_number(into, "known_ms", (double)s->known_ms);

@@ -7,7 +7,9 @@
  *     keys whose time has come ─┴─by key─► meter_key.h ─┴─► state delta
  *
  * A record that is in no bundle is the array [id, reading, id, reading, ...]. If the window has
- * other aggregates too, the record itself is the last element, and is passed on.
+ * other aggregates too, the record itself is the last element, and is passed on. A late
+ * record comes at the watermark, as [LATE_ID, its own time, id, reading, ...], with the readings
+ * that hold.
  *
  * A piece comes at the latest when the watermark is max_gap beyond its pane. So the window's
  * watermark is that much lower.
@@ -29,6 +31,7 @@
 
 #define OWN_BYTES_MAX   (8 * MIB) /* of a shuffle in memory; more goes to disk */
 #define STATE_BYTES_MAX (4 * KIB)
+#define LATE_ID         (-1)
 
 /* mill_group.left, for operators/meters/readings.lua. A piece adds the index of its series. */
 enum { GIVEN_RECORD, GIVEN_COMPLETE, GIVEN_PIECE };
@@ -147,6 +150,8 @@ static const char *const warnings[METER_EVENT_KINDS] = {
     [METER_LONG_DIP] = "on_long_dip",
     [METER_TAKEN_BACK] = "on_taken_back",
     [METER_JUMP] = "on_jump",
+    [METER_LONE_JUMP] = "on_lone_jump",
+    [METER_GUESS] = "on_guess",
     [METER_FORGOTTEN] = "on_forgotten",
     [METER_UNDECIDED] = "on_undecided",
 };
@@ -188,7 +193,7 @@ static struct meter_counts counts_of(const uint64_t *events)
         .glitches = events[METER_GLITCH] + events[METER_LONG_DIP] + events[METER_TAKEN_BACK],
         .undecided = events[METER_UNDECIDED],
         .forgotten = events[METER_FORGOTTEN],
-        .jumps = events[METER_JUMP],
+        .jumps = events[METER_JUMP] + events[METER_LONE_JUMP] + events[METER_GUESS],
     };
 }
 
@@ -276,22 +281,57 @@ static bool next_number(struct slice all, size_t *at, double *number)
     return cell.kind == MILL_NUMBER;
 }
 
+/* @return the own time of a late record, whose first pair is at `at`; else METER_NEVER */
+static uint64_t late_time_of(struct slice all, size_t at)
+{
+    double id = 0;
+    double time_ms = 0;
+    bool is_late = next_number(all, &at, &id) && id == LATE_ID && next_number(all, &at, &time_ms) &&
+                   time_ms < (double)((uint64_t)1 << 48);
+    return is_late ? (uint64_t)fmax(time_ms, 0) : METER_NEVER;
+}
+
+/* As in horizon_of, a late record does not follow the watermark beyond the records. */
+static void begin_record(struct readings *r, uint64_t time_ms, uint64_t late_ms)
+{
+    if (late_ms == METER_NEVER) {
+        meter_begin_record(&r->meter, &r->state, time_ms);
+        return;
+    }
+    uint64_t from_ms = min_u64(time_ms, end_of_records(r->c->task));
+    meter_begin_late(&r->meter, &r->state, max_u64(from_ms, late_ms));
+}
+
+/* @param late_ms  the own time of a late record; else METER_NEVER */
+static void take_reading(struct readings *r, double id, double value, uint64_t late_ms)
+{
+    for (uint32_t i = 0; i < r->meter.count; i++) {
+        if (!meter_is_source(id, r->meter.rules[i].id)) {
+            continue;
+        }
+        if (late_ms == METER_NEVER) {
+            meter_read(&r->meter, &r->state, i, value);
+        } else {
+            meter_read_late(&r->meter, &r->state, i, value, late_ms);
+        }
+    }
+}
+
 static int take_record(struct readings *r, const struct shuffle_entry *entry, struct error *e)
 {
     struct slice all = {entry->cell.ptr, entry->cell.kind == MILL_PACKED ? entry->cell.len : 0};
     uint32_t count = 0;
     size_t at = all.size == 0 ? 0 : msgpack_array_header(all.data, all.size, &count);
     bool is_sound = at > 0;
+    uint64_t late_ms = is_sound && count >= 2 ? late_time_of(all, at) : METER_NEVER;
     take_rows(r, entry);
-    meter_begin_record(&r->meter, &r->state, entry->order);
+    begin_record(r, entry->order, late_ms);
     for (; is_sound && count >= 2; count -= 2) {
         double id = 0;
         double value = 0;
         is_sound = next_number(all, &at, &id) && next_number(all, &at, &value);
-        for (uint32_t i = 0; i < r->meter.count && is_sound; i++) {
-            if (meter_is_source(id, r->meter.rules[i].id)) {
-                meter_read(&r->meter, &r->state, i, value);
-            }
+        if (is_sound && id != LATE_ID) {
+            take_reading(r, id, value, late_ms);
         }
     }
     if (!is_sound || (count == 1) != (at < all.size)) {

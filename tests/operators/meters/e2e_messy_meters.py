@@ -8,7 +8,7 @@ import pytest
 import jobs
 import stepping
 from harness import check, check_equal
-from messy_meters_oracle import counter_shares, state_shares, totals
+from messy_meters_oracle import counter_shares, state_shares, totals, with_late_states
 from meters_oracle import aligned
 
 T0, DELAY, RANGE = 1700000040000, 30, 100000
@@ -88,6 +88,40 @@ def test_messy_readings_give_the_rows_of_the_oracle(place, seed: int) -> None:
         right = wanted[key, w["start_ms"]]
         check(row.keys() == right.keys() and all(abs(row[n] - right[n]) < 1e-6 for n in row),
               "{} in {} is {}, not {}", key, w, row, right)
+
+
+@pytest.mark.parametrize("seed", [pytest.param(n, marks=[pytest.mark.gate] * (n < 1)) for n in range(6)])
+def test_late_states_hold_from_the_watermark_on(place, seed: int) -> None:
+    r = random.Random(seed)
+    write_job(place, "keyed:tumbling('50ms'):time_in('on', {unit = '1ms'})",
+              "max_delay = '0s', idle = 'forever'")
+    arrivals: dict = {f"m{key}": [] for key in range(20)}
+    watermark = T0
+    for run in range(5):
+        records = [{"k": key, "t": watermark + r.randrange(-150 if run else 0, 100), "on": r.random() < 0.5}
+                   for key in r.choices(list(arrivals), k=60)]
+        for e in records:
+            arrivals[e["k"]].append((watermark, e["t"], e["on"]))
+        watermark += 100
+        add(place, [*records, {"k": "clock", "t": watermark}])
+        jobs.run_once(place, "job.lua", "--option", f"workers={r.choice([1, 3])}",
+                      *["--keep-open"] * (run < 4)).exits(0)
+    wanted = {(key, start): amount for key, some in arrivals.items() for (start, _), (amount, _)
+              in totals(state_shares(with_late_states(some), 10 ** 6, watermark), aligned(50, 50)).items()}
+    check_equal({(key, w["start_ms"]): ms for key, ms, w in rows(place)}, wanted, "the rows")
+
+
+def test_stats_count_a_fall_to_0_only_if_it_was_a_reset(place) -> None:
+    write_job(place, "keyed:tumbling('1m'):increase('v', {max_gap = '5s'})")
+    add(place, [{"k": k, "t": T0 + s * 1000, "v": v} for k, values in (
+        ("short", [100, 0, 0, 101]), ("long", [100, *[0] * 9, 101]), ("reset", [100, 0, 0, 5]),
+        ("z", [0] * 70)) for s, v in enumerate(values)])
+    job = stepping.start(place, "job.lua")
+    job.advance()
+    said = place.run("stats", "job").exits(0).out.decode()
+    check("3 times without a reading for longer than max_gap, 1 reset, 0 roll-overs, 2 glitches" in said,
+          "{}", said)
+    job.stop()
 
 
 def test_in_silence_a_state_holds_until_its_limit(place) -> None:

@@ -2,13 +2,14 @@
 local M = {}
 
 local COUNTS = {
-   { "gap longer than max_gap", "gaps longer than max_gap", name = "gaps", is_always_shown = true },
+   { "time without a reading for longer than max_gap",
+      "times without a reading for longer than max_gap", name = "gaps", is_always_shown = true },
    { "reset", "resets", name = "resets", is_always_shown = true },
    { "roll-over", "roll-overs", name = "roll_overs", is_always_shown = true },
    { "glitch", "glitches", name = "glitches" },
    { "decrease left undecided", "decreases left undecided", name = "undecided" },
    { "forgotten", "forgotten", name = "forgotten" },
-   { "unlikely jump", "unlikely jumps", name = "jumps" },
+   { "doubtful jump", "doubtful jumps", name = "jumps" },
 }
 
 ---@param printing table

@@ -30,6 +30,7 @@ local M = {}
 M.RECORD, M.COMPLETE = 0, 1
 
 local EXACT_MAX = 2 ^ 53
+local LATE_ID = -1 -- as in readings.c
 
 --- Convert a reading that is no plain number within its range, or refuse it.
 ---@param x any
@@ -76,7 +77,7 @@ local SKIPPING_CONDITION = "if X == nil then lacks = true else " .. CONDITION ..
 local PUT = [[
    local C, s, key, value, write_key, pack, to_reading, null, type, rawequal, error, f,
       recent, numbers, unread, say_unread, check_state = ...
-   return function(k, v, time, origin)
+   return function(k, v, time, origin, own_time)
       local n, lacks = %d, false
       %s
       if n == 0 then return lacks end
@@ -97,11 +98,18 @@ local function has_bundles(node)
    return not node.others[1] and (before.stage ~= nil or not before.inputs)
 end
 
+--- Whether a late record counts for a series. Its reading would else be missing from all windows
+--- until the next change.
+---@param series tidemill.Series
+---@return boolean
+local function takes_late(series) return series.gap_ms == 0 end
+
 ---@param node table
+---@param is_late boolean?
 ---@return string code that shuffles x1, x2 and so on, and sets `failure`
-local function write_code(node)
+local function write_code(node, is_late)
    local lines = {}
-   if has_bundles(node) then
+   if has_bundles(node) and not is_late then
       local width = #node.series
       for i = 1, width do lines[i] = ("numbers[%d] = x%d or 0 / 0"):format(width + i, i) end
       return ("numbers[%d] = time %s failure = C.mill_bundle_add(s, recent, key, numbers, %d, "
@@ -111,9 +119,11 @@ local function write_code(node)
       lines[i] = ("if x%d then C.mill_pack_number(value, %.0f) C.mill_pack_number(value, x%d) end")
          :format(i, series.id, i)
    end
-   return ("C.mill_buffer_clear(value) C.mill_pack_array(value, n) %s %s "
-      .. "failure = C.mill_shuffle_timed(s, key, value, time, origin)")
-      :format(table.concat(lines, " "), node.others[1] and "pack(value, v)" or "")
+   local head = is_late and ("C.mill_pack_array(value, n + 2) C.mill_pack_number(value, %d) "
+      .. "C.mill_pack_number(value, own_time)"):format(LATE_ID) or "C.mill_pack_array(value, n)"
+   return ("C.mill_buffer_clear(value) %s %s %s "
+      .. "failure = C.mill_shuffle_timed(s, key, value, time, origin)"):format(head,
+      table.concat(lines, " "), node.others[1] and not is_late and "pack(value, v)" or "")
 end
 
 ---@param series table
@@ -157,12 +167,13 @@ local function reader_of(node, series, linker, stage)
    end)
 end
 
---- Make the function that gives a record's readings to the stage. It returns whether the record
---- lacks a field that an aggregate names.
+--- Make the functions that give a record's readings to the stage: `put`, and `put_late` for a late
+--- record. They return whether the record lacks a field that an aggregate names.
 local function make_put(linker, node, stage)
-   local read, functions, ids = {}, {}, {}
+   local read, read_late, functions, ids = {}, {}, {}, {}
    for i, series in ipairs(node.series) do
       read[i], ids[i] = read_code(node, series, i), series.id
+      read_late[i] = takes_late(series) and read[i] or "local x" .. i
       functions[i] = reader_of(node, series, linker, stage)
    end
    for _, other in ipairs(node.others) do
@@ -171,18 +182,31 @@ local function make_put(linker, node, stage)
          read[#read + 1] = ("if f[%d](v) == nil then lacks = true end"):format(#functions)
       end
    end
-   local text = PUT:format(node.others[1] and 1 or 0, table.concat(read, " "), write_code(node))
-   return { put = assert(loadstring(text, "=tidemill.readings"))(abi.C, linker:shuffle_of(node),
-      linker.key, linker.value, values.key, values.pack, to_reading, values.null, type, rawequal,
-      error, functions, ffi.new("uint32_t[65536]"), ffi.new("double[?]", 2 * #ids + 1, ids),
-      arithmetic.unread, results.say_unread, check_state) }
+   local recent, numbers = ffi.new("uint32_t[65536]"), ffi.new("double[?]", 2 * #ids + 1, ids)
+   local function compile(count, lines, write)
+      return assert(loadstring(PUT:format(count, table.concat(lines, " "), write),
+         "=tidemill.readings"))(abi.C, linker:shuffle_of(node), linker.key, linker.value,
+         values.key, values.pack, to_reading, values.null, type, rawequal, error, functions, recent,
+         numbers, arithmetic.unread, results.say_unread, check_state)
+   end
+   return { put = compile(node.others[1] and 1 or 0, read, write_code(node)),
+      put_late = compile(0, read_late, write_code(node, true)) }
 end
 
 ---@param w table
 ---@param node table
 ---@param stage integer
 function M.gather(w, node, stage)
-   panes.refuse_late(w, node, ("%s < %s.needed_ms"):format(w.time, w:table(stage, "pointer")))
+   local function make(linker) return make_put(linker, node, stage) end
+   local watermark = w:table(stage, "pointer") .. ".needed_ms"
+   local late, has_held = ("%s < %s"):format(w.time, watermark), false
+   for _, series in ipairs(node.series) do has_held = has_held or takes_late(series) end
+   if has_held then
+      w:add("if %s then %s(%s, %s, %s, %s, %s) end", late,
+         w:made("late_readings" .. node.id, node, make, "put_late"), w.key, w.value, watermark,
+         w.origin, w.time)
+   end
+   panes.refuse_late(w, node, late)
    local seen = {}
    for i, part in ipairs(node.reader.parts) do
       if part.field and not seen[part.field] then
@@ -190,7 +214,6 @@ function M.gather(w, node, stage)
          unseen_fields.write(w, node, part.fn, w.value, "part" .. i, "so its aggregate gets none")
       end
    end
-   local function make(linker) return make_put(linker, node, stage) end
    w:add("if %s(%s, %s, %s, %s) then cnt[%d].lacking = cnt[%d].lacking + 1 end",
       w:made("readings" .. node.id, node, make, "put"), w.key, w.value, w.time, w.origin,
       node.id, node.id)

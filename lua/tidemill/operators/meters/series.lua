@@ -104,9 +104,14 @@ local ON_TAKEN_BACK = "had a glitch that %s has counted, since no reading follow
    .. "next reading takes it back, so a window may be negative; raise max_gap to span two readings"
 local ON_UNDECIDED = "has a counter that fell, but not near 0, and no reading has followed. %s "
    .. "counts nothing for it until the next reading shows whether it was a reset"
-local ON_JUMP = "has a counter that jumped up, and %s has counted that. The later readings suggest "
+local ON_JUMP = "has a counter that jumped, and %s has counted that. The later readings suggest "
    .. "that a reading was wrong, such as a first 0; filter such readings out before the window, "
    .. 'and repair the job. If such jumps are real, write resets = "immediate"'
+local ON_LONE_JUMP = "has a counter that rose to over ten times its value, and no reading has "
+   .. "followed in time. %s has counted that, and takes it back if the next reading shows a glitch"
+local ON_GUESS = "has a counter that was 0 several times, and then over a tenth above its old "
+   .. "value. %s takes the zeros for a glitch if the readings around them are within max_gap (%s), "
+   .. 'and else for a reset. Filter false zeros out; if all are true, write resets = "immediate"'
 local ON_FORGOTTEN = "has had no reading for %s, so %s forgets it%s; set forget_after to choose "
    .. "another limit, without this warning"
 
@@ -126,6 +131,8 @@ function M.warnings(series)
       texts.on_high_reset, texts.on_long_dip = ON_HIGH_RESET:format(kind), ON_LONG_DIP:format(kind)
       texts.on_taken_back = ON_TAKEN_BACK:format(kind)
       texts.on_undecided, texts.on_jump = ON_UNDECIDED:format(kind), ON_JUMP:format(kind)
+      texts.on_lone_jump = ON_LONE_JUMP:format(kind)
+      texts.on_guess = ON_GUESS:format(kind, format_duration(series.gap_ms))
    elseif not series.has_chosen_resets then
       texts.on_reset = ON_RESET:format(kind,
          series.rolls_over_at and "" or "; if it rolls over, give rolls_over_at")
