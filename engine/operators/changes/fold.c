@@ -136,6 +136,14 @@ static int pass_change(const struct bucket *b, struct slice name, struct error *
     return rc == 0 ? b->changes->step(b->changes, e) : rc;
 }
 
+/* A row that a change removes has no value. */
+static void add_if_there(const struct bucket *b, struct slice value)
+{
+    if (value.data != NULL) {
+        add_value(b->f->c, value);
+    }
+}
+
 /* Add the values of the bucket's rows to the chunk, and give its changes to the writer. */
 static int add_rows(const struct bucket *b, struct error *e)
 {
@@ -152,10 +160,7 @@ static int add_rows(const struct bucket *b, struct error *e)
         const struct row_change *c = has_change(b) ? b->changes->at : NULL;
         struct slice name = c == NULL ? old.row.name : row_change_name(c, b->g->place->tag.size);
         int order = c == NULL ? -1 : has_old ? slice_compare(old.row.name, name) : 1;
-        struct slice value = order < 0 ? old.row.value : value_after(b->f, c);
-        if (value.data != NULL) {
-            add_value(b->f->c, value);
-        }
+        add_if_there(b, order < 0 ? old.row.value : value_after(b->f, c));
         if (order >= 0) {
             rc = pass_change(b, name, e);
         }
