@@ -11,6 +11,10 @@ it("each mistake is named", function()
       [":over('40000d'):count()"] = "the size must be at most 36500d",
       [":over('1h', { emit = 'update' }):count()"] = "emit",
       [":over('1h'):percentile(50)"] = "Use sliding",
+      [":over { rows = 3 }:list()"] = "3 then table.remove(list, 1) end; state:update(list); "
+         .. "return k, list end",
+      [":over { rows = 4 }:summarize { p = mill.percentile(50) }"] = "if #list > 4 then",
+      [":over { rows = 'all' }:list()"] = "Use running()",
       [":over():count()"] = 'write over { rows = 10 } or over { rows = "all" }',
       [":over {}:count()"] = 'over: needs rows = "all", or a number of rows',
       [":over { rows = 1.5 }:count()"] = "a whole number from 1 to 1000000000, not 1.5",

@@ -19,6 +19,20 @@ local ROWS_MAX = 10 ^ 9
 
 local KINDS = "count, sum, avg, stddev, min, max, count_distinct, first, last, previous"
 
+local LAST_RECORDS = "keep the records in a list: :map_with_state(function(k, v, state) "
+   .. "local list = state:get() or {}; list[#list + 1] = v; if #list > %d then "
+   .. "table.remove(list, 1) end; state:update(list); return k, list end, "
+   .. '{ order = "time", gives = "pairs" })'
+
+--- How to get an aggregate that only other windows have.
+---@param frame table as add_stage takes it
+---@return string
+local function way_on(frame)
+   if frame.rows == "all" then return 'Use running() in place of over { rows = "all" }' end
+   if frame.rows then return "In place of over, " .. LAST_RECORDS:format(frame.rows) end
+   return 'Use sliding("1h", "1m") in place of over("1h")'
+end
+
 local Trailing = {}
 Trailing.__index = Trailing
 --- For the prompt, which cannot show rows yet (tools/playground.lua).
@@ -52,7 +66,7 @@ local function add_stage(self, kind, node)
    for _, part in ipairs(node.parts) do
       if not reading.KINDS[part.kind] then
          options.fail("summarize: %s is mill.%s, which trailing windows do not have; they have %s. "
-            .. "Sliding windows have it", part.name, part.kind, (KINDS:gsub("count_d", "d")))
+            .. "%s", part.name, part.kind, (KINDS:gsub("count_d", "d")), way_on(self.frame))
       elseif part.kind == "previous" and node.rows == 1 then
          options.fail("previous: the window of rows = 1 has only the record itself; write rows = 2")
       end
@@ -106,8 +120,10 @@ setmetatable(Trailing, {
       if rooms.METHODS.Stream[name] and not is_of_windows then
          options.fail("%s: over() needs an aggregate first, as in :count():%s(...)", name, name)
       elseif type(name) == "string" then
-         options.fail("trailing windows have no aggregate %q; there are %s and summarize%s", name,
-            KINDS, is_of_windows and '. Use sliding("1h", "1m") in place of over("1h")' or "")
+         local text = ("trailing windows have no aggregate %q; there are %s and summarize")
+            :format(name, KINDS)
+         if not is_of_windows then options.fail("%s", text) end
+         return function(self) options.fail("%s. %s", text, way_on(self.frame)) end
       end
    end,
 })
