@@ -284,6 +284,19 @@ def test_dead_letters_include_those_that_wait_for_their_name(place):
 
 
 @pytest.mark.quick
+def test_with_previous_tells_its_stored_results_from_those_of_open_windows(place):
+    job = SteppedJob(place, 'events:event_time("t", { unit = "ms" }):filter("user"):key_by("user")'
+                     ':tumbling("1s"):count():with_previous():named("prev"):to_files("o")').start()
+    job.feed([{"user": "a", "t": 100}])
+    typed(job, 'state("prev")').exits(0).says("only results of closed windows")
+    check_equal(len(rows_of(job, 'state("prev")')), 1, "the rows of open windows")
+    place.append("in/0001.jsonl", '{"t":1500}\n')  # a new file would wait for this one
+    job.running.drain()
+    typed(job, 'state("prev"):take(10)').exits(0).says("only open windows give rows")
+    check_equal(len(rows_of(job, 'state_details("prev")')), 1, "the stored keys")
+
+
+@pytest.mark.quick
 def test_the_stored_form_leads_to_the_rows(place):
     job = SteppedJob(place, TOTAL + 'events:key_by("user"):running():distinct("price"):named("d")'
                      ':map_values(n -> n):named("v"):to_files("v")').start()

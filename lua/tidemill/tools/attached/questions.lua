@@ -89,7 +89,11 @@ local function note_stored_form(self, name)
    local step, last = find_step(self, name)
    if not step or self.reader:in_cluster() then return end
    -- Not through the log: with -q too, the form must not pass for the result.
-   if step.windowed or last.windowed then
+   if step.distance and not last.changes then
+      io.stderr:write(("(this is the stored form: only results of closed windows that a later one "
+         .. "will look back at. state(%q):take(10) computes the results so far of the open "
+         .. "windows, if there are any)\n"):format(name))
+   elseif step.windowed or last.windowed then
       io.stderr:write(("(this is the stored form, without records that wait in earlier "
          .. "steps; state(%q):take(10) shows the windows' results so far)\n"):format(name))
    elseif last.changes and not STORES_ROWS[step.kind] then

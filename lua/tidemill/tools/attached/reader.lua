@@ -192,6 +192,10 @@ function Reader:state(name, has_details)
       error(counts, 0)
    end
    report(self, own, counts)
+   if counts.rows == 0 and found.window and not found.has_changes then
+      engine.log("info", ("only open windows give rows; state_details(%q) has what is stored")
+         :format(own))
+   end
    found.is_wrapped = counts.wrapped > 0
    found.is_empty = counts.rows == 0 -- an empty file gives no batch, and so no count of 0
    return found, files
