@@ -31,7 +31,12 @@ static void describe_member(const struct job *job, const struct identity *i, str
     if (i->category == IDENTITY_STATE && state_report_outcome(job, i->index, into)) {
         return;
     }
-    if (b == NULL && i->reads_changes) {
+    const char *lacks = b == NULL && i->category == IDENTITY_STATE
+                            ? settings_text(&job->graph->stages[i->index].settings, "new_lacks")
+                            : NULL;
+    if (lacks != NULL) {
+        ADD_LINE(into, "+ %s: begins without state: %s", i->identity, lacks);
+    } else if (b == NULL && i->reads_changes) {
         ADD_LINE(into, "+ %s: begins with the rows that can still change", i->identity);
     } else if (b == NULL || !b->is_present) {
         ADD_LINE(into, b == NULL ? "+ %s: %s" : "+ %s: is back, and continues where it ended",

@@ -1,6 +1,7 @@
 --- `tidemill state` with --set, --delete, --import or --export. The first three are edits: lines of
 --- JSON that the engine applies in one batch (engine/command/state_command.h).
 local engine = require "tidemill.engine"
+local joined_tables = require "tidemill.tools.joined_tables"
 local printing = require "tidemill.tools.printing"
 local records = require "tidemill.values.records"
 local states = require "tidemill.tools.states"
@@ -42,6 +43,7 @@ local function find_key(options)
 end
 
 local function report(answer, options, say)
+   joined_tables.remark(answer, options.data)
    for remark in answer.remarks:gmatch("[^\n]+") do say(remark, "warn") end
    if options.json then
       printing.json { batch = answer.batch, set = answer.set, deleted = answer.deleted }

@@ -53,3 +53,31 @@ def test_deleted_rows_leave_all_states(place):
     for name in "j.versions", "j.newest", "j":
         keys = [line.split()[0] for line in place.run("state", "job", name).exits(0).out.splitlines()]
         check_equal(keys, [b"0"], f"the keys of {name}")
+
+
+JOIN = 'asks:join_latest(rows):map(|_, v| -> v.right and v.right.n or 0):to_stdout()'
+
+
+@pytest.mark.gate
+def test_an_edit_of_the_table_says_that_it_does_not_reach_the_join(place):
+    place.write("in/1.json", "")
+    run(place, 'rows:to_files("rows")', {"id": 1, "n": 1, "t": 1}, {"id": 2, "n": 1, "t": 1})
+    place.run("state", "job", "latest", "2", "--set", '{"n":2}').exits(0).says_not("join_latest")
+    run(place, 'rows:to_files("rows")\n' + JOIN, {"t": 2})
+    for edit in ("--set", '{"n":5}'), ("--delete",):
+        place.run("state", "job", "latest", "1", *edit).exits(0).says("does not see this edit")
+    found = run(place, 'rows:to_files("rows")\n' + JOIN, {"id": 1, "n": 5, "t": 5}, {"ask": 1, "t": 6})
+    check_equal(found, [5], "the match after the advice")
+
+
+@pytest.mark.gate
+def test_a_new_join_without_the_past_says_which_rows_it_lacks(place):
+    table = 'rows:to_files("rows")\n'
+    place.write("in/0.json", '{"id":1,"n":7,"t":1}\n')
+    place.write("in/1.json", "")
+    run(place, table)
+    place.write("in/0.json", "")
+    place.write("job.lua", f"{HEAD}{table}{JOIN}\nreturn job\n")
+    place.run("run", "--once", "job.lua").exits(0).says("Send them to the input again")
+    found = run(place, table + JOIN, {"ask": 1, "t": 5}, {"id": 1, "n": 7, "t": 6}, {"ask": 1, "t": 7})
+    check_equal(found, [0, 7], "the matches before and after the advice")

@@ -24,6 +24,8 @@ ffi.cdef [[void mill_latest_place(struct mill_shuffle *s, uint32_t origin, char 
 local M = {}
 
 local PLACE_BYTES = 48 -- LATEST_PLACE_BYTES
+local NEW_LACKS = "join_latest reads the input of its table, not its state, so the rows that the "
+   .. "table has now match no event until they change. Send them to the input again"
 local EXPIRING = "\0ttl"
 
 --- Whether a version is older than the one that its row has.
@@ -193,10 +195,12 @@ function KIND.gather(w, node, stage, input)
    end
 end
 
+---@param node table
 ---@return table
-function KIND.describe()
+function KIND.describe(node)
    return { has_state = true,
-      settings = { is_by_time = true, has_timers = true, only_frees = true } }
+      settings = { is_by_time = true, has_timers = true, only_frees = true,
+         new_lacks = node.new_lacks } }
 end
 
 ---@param t table compile/lineage.lua
@@ -234,6 +238,7 @@ function M.node(from, number, event)
       fn = make_function(from.ttl, from.history.remembers_ms), history = from.history,
       row_ttl = from.ttl, number = number, event = event, has_timers = true, refuses_late = true,
       judged_input = 2, state_title = "join_latest.versions",
+      new_lacks = from.kind ~= "postgres_table" and NEW_LACKS or nil,
    }, KIND)
 end
 

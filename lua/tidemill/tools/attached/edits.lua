@@ -1,6 +1,7 @@
 --- The functions of `tidemill attach` that edit state and retry dead letters. An edit is a line of
 --- an import, whose JSON loses nothing of a Lua value (docs/reference/state-edits.md).
 local engine = require "tidemill.engine"
+local joined_tables = require "tidemill.tools.joined_tables"
 local records = require "tidemill.values.records"
 
 local M = {}
@@ -15,6 +16,7 @@ local function edit(data, called, operator, key, change)
    local text = ('{"key":%s,%s}'):format(exact_json(called, "key", key), change)
    local answer, err = engine.edit_state(data, { operator = operator, text = text })
    if not answer then error(("%s: %s"):format(called, (err:gsub("^line 1: ", ""))), 0) end
+   joined_tables.remark(answer, data)
    for remark in answer.remarks:gmatch("[^\n]+") do engine.log("warn", remark) end
    if answer.summary == "" then
       engine.log("warn", ("%s: %q has no state of the key %s, so nothing was changed")
