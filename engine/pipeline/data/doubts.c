@@ -51,7 +51,8 @@ void doubts_note(const char *topic, const char *format, ...)
 struct suspicion {
     char *topic;
     char *text;
-    bool is_over; /* it was noted or dismissed */
+    bool is_over;  /* it was noted or dismissed */
+    uint32_t form; /* the first that mill_doubt_differs has got; or 0 */
 };
 
 static struct {
@@ -98,6 +99,14 @@ void doubts_suspect(const char *topic, const char *text, bool is_due)
 void mill_doubt(const char *topic, const char *text)
 {
     doubts_suspect(topic, text, true);
+}
+
+bool mill_doubt_differs(const char *topic, uint32_t form)
+{
+    LOCKED(&suspicions.lock);
+    struct suspicion *s = suspicion_of(topic);
+    s->form = s->form == 0 ? form : s->form;
+    return s->form != form;
 }
 
 void doubts_dismiss(const char *topic)

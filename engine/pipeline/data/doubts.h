@@ -9,6 +9,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/text.h"
 
@@ -17,6 +18,8 @@ void doubts_note(const char *topic, const char *format, ...) __attribute__((form
 /** Records a warning that a later value, in any thread, may cancel. The warning waits for
  * doubts_note_suspected, unless `is_due`. A later text replaces the earlier text. */
 void doubts_suspect(const char *topic, const char *text, bool is_due);
+/** Whether any thread has first given another form for this topic. @param form  not 0 */
+__attribute__((visibility("default"))) bool mill_doubt_differs(const char *topic, uint32_t form);
 /** Cancels the pending warning for this topic, and ignores later ones. */
 void doubts_dismiss(const char *topic);
 /** Like doubts_dismiss, for all topics: the few records of a test prove nothing. */

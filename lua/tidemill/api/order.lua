@@ -5,13 +5,14 @@ local characters = require "tidemill.values.characters"
 local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local marshal = require "tidemill.values.marshal"
+local misorder = require "tidemill.api.misorder"
 local numbers = require "tidemill.values.numbers"
 local results = require "tidemill.api.results"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
 
 local ffi, C = abi.ffi, abi.C
-local type, error = type, error
+local type, error, check_text = type, error, misorder.check_text
 
 local M = {}
 
@@ -65,14 +66,17 @@ end
 
 --- Write a string or a list into M.key. Raises an error for other values.
 ---@param v any
-local function encode(v)
+---@param site integer? of the aggregate (misorder.lua); without one, no times are doubted
+local function encode(v, site)
    if type(v) == "table" then
       if marshal.key(key, v) ~= 0 then refuse_table(v) end
+      if site and type(v[1]) == "string" then check_text(v[1], site) end
       return
    end
    if type(v) ~= "string" then refuse(v) end
    if C.mill_order_is_numeral(v, #v) then refuse_numeral(v) end
    if not has_doubted then doubt_text(v) end
+   if site then check_text(v, site) end
    C.mill_buffer_clear(key)
    C.mill_key_string(key, v, #v)
    if C.mill_buffer_failed(key) then error("needs a string of less than 64 KiB", 0) end
@@ -80,10 +84,11 @@ end
 
 --- Check a value of min or max that is not a Lua number.
 ---@param v any
+---@param site integer?
 ---@return any v
-function M.to_ordered(v)
+function M.to_ordered(v, site)
    if numbers.is_exact(v) then return (results.to_number(v)) end
-   encode(v)
+   encode(v, site)
    return v
 end
 
@@ -103,24 +108,26 @@ end
 --- Check a score of top, and convert it for C: two numbers that sort as it does (numbers.split). A
 --- string or a list gives M.BY_KEY twice, and is in M.key.
 ---@param v any
+---@param site integer?
 ---@return number near, number rest
-function M.split(v)
+function M.split(v, site)
    if type(v) == "number" and v == v then return v, 0 end
    if numbers.is_exact(v) then
       local near, rest = numbers.split(results.to_number(v))
       return near, rest
    end
-   encode(v)
+   encode(v, site)
    return M.BY_KEY, M.BY_KEY
 end
 
 --- Check a score of top, and convert it for M.is_above. A string or a list gives its encoded key.
 ---@param v any
+---@param site integer?
 ---@return number|ffi.cdata*|string
-function M.to_score(v)
+function M.to_score(v, site)
    if type(v) == "number" and v == v then return v end
    if numbers.is_exact(v) then return (results.to_number(v)) end
-   encode(v)
+   encode(v, site)
    return (ffi.string(C.mill_buffer_data(key), C.mill_buffer_size(key)))
 end
 

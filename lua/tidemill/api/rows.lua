@@ -20,6 +20,7 @@ local doubts = require "tidemill.api.doubts"
 local field_names = require "tidemill.api.field_names"
 local ignored_arguments = require "tidemill.api.ignored_arguments"
 local marks = require "tidemill.values.marks"
+local misorder = require "tidemill.api.misorder"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local order = require "tidemill.api.order"
@@ -236,9 +237,9 @@ local function add_up(next_row, is_average)
 end
 
 local function find_extreme(next_row, beats)
-   local best, best_score
+   local site, best, best_score = misorder.lone_site(), nil, nil
    for v in next_row do
-      local value = type(v) == "number" and v or order.to_ordered(whole(v))
+      local value = type(v) == "number" and v or order.to_ordered(whole(v), site)
       local score = type(value) == "number" and value or order.to_score(value)
       if not best or beats(score, best_score) then best, best_score = value, score end
    end

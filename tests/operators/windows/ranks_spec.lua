@@ -11,7 +11,7 @@ end
 
 it("a record goes to C if its score is not below those of a full list", function()
    has("top(3, 'price')", "if s.kind == 0 or z >= s.num then rank")
-   has("top(3)", "if type(z) ~= 'number' or z ~= z then z, rest = to_rank(z) end")
+   has("top(3)", "if type(z) ~= 'number' or z ~= z then z, rest = to_rank(z, ")
 end)
 
 it("with ties Lua keeps them, and in sessions C does", function()

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
+local misorder = require "tidemill.api.misorder"
 local order = require "tidemill.api.order"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -146,7 +147,7 @@ local PRUNED_EVERY = 1024
 --- so each new entry must reach the score of the n-th.
 local function make_ties(linker, node)
    local f, n, make_entry = node.fn, node.n, entries.maker(linker, node)
-   local acc = {}
+   local acc, site = {}, misorder.site(node)
    function acc.init() return {} end
    local function prune(list)
       sort_best(list, #list)
@@ -157,7 +158,7 @@ local function make_ties(linker, node)
    function acc.add(list, v, k, time, i)
       local score = v
       if f then score = f(v, k) end
-      if type(score) ~= "number" or score ~= score then score = to_score(score) end
+      if type(score) ~= "number" or score ~= score then score = to_score(score, site) end
       if list[n] and is_above(list[n][6], score) then return end
       local entry = make_entry(v, time, i)
       entry[6], entry[7] = score, #list
@@ -179,12 +180,12 @@ function makers.top(linker, node)
    if node.ties then return make_ties(linker, node) end
    local f, n, make_entry = node.fn, node.n, entries.maker(linker, node)
    local record, number = -1, 0
-   local acc = {}
+   local acc, site = {}, misorder.site(node)
    function acc.init() return {} end
    function acc.add(list, v, k, time, i)
       local score = v
       if f then score = f(v, k) end
-      if type(score) ~= "number" or score ~= score then score = to_score(score) end
+      if type(score) ~= "number" or score ~= score then score = to_score(score, site) end
       local last = list[n]
       if last and is_above(last[6], score) then return end
       if i ~= record then record, number = i, 0 end

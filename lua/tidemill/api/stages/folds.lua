@@ -1,6 +1,7 @@
 --- How a loop folds a record's value into the running value of its key: slot s of the stage's
 --- table, whose number is q.
 local abi = require "tidemill.abi"
+local misorder = require "tidemill.api.misorder"
 local numbers = require "tidemill.values.numbers"
 local order = require "tidemill.api.order"
 local results = require "tidemill.api.results"
@@ -42,10 +43,11 @@ function ways.count(w, t)
 end
 
 --- Have a function check the value in hand, unless it is a Lua number.
-local function check_value(w, name, check)
+local function check_value(w, name, check, site)
    w:constant(name, check)
    local n = w:fresh("n")
-   w:add("local %s = %s if type(%s) ~= 'number' then %s = %s(%s) end", n, w.value, n, n, name, n)
+   w:add("local %s = %s if type(%s) ~= 'number' then %s = %s(%s%s) end", n, w.value, n, n, name,
+      n, site and ", " .. site or "")
    w.value = n
 end
 
@@ -86,8 +88,8 @@ ways.avg = ways.sum
 
 -- Where the value or the slot is not a Lua number, C compares them.
 for name, sign in pairs { min = "<", max = ">" } do
-   ways[name] = function(w, t)
-      check_value(w, "to_ordered", order.to_ordered)
+   ways[name] = function(w, t, node)
+      check_value(w, "to_ordered", order.to_ordered, misorder.site(node))
       w:constant("to_cell", order.to_cell)
       local n = w.value
       w:add("if s.kind == 1 and type(%s) == 'number' then if %s %s s.num then s.num = %s end", n, n,

@@ -13,6 +13,7 @@ local entries = require "tidemill.api.stages.entries"
 local folds = require "tidemill.api.stages.folds"
 local groups = require "tidemill.api.stages.groups"
 local marks = require "tidemill.values.marks"
+local misorder = require "tidemill.api.misorder"
 local numbers = require "tidemill.values.numbers"
 local order = require "tidemill.api.order"
 local records = require "tidemill.values.records"
@@ -49,7 +50,8 @@ KINDS.sum = {
 KINDS.avg = KINDS.sum
 for name, sign in pairs { min = "<", max = ">" } do
    KINDS[name] = {
-      read = "if X and type(X) ~= 'number' then X = to_ordered(X) end", takes_numbers = true,
+      read = "if X and type(X) ~= 'number' then X = to_ordered(X, site + I) end",
+      takes_numbers = true,
       add = ("if type(X) == 'number' and A.count > 0 then if X %s A.value then A.value = X end "
          .. "elseif type(X) == 'number' and A.count == 0 then A.count, A.value = 1, X "
          .. "elseif X then C.mill_summary_extreme(S, COLUMN, to_cell(X), %s) end")
@@ -235,7 +237,7 @@ local function make_tools(linker, node)
    return {
       C = C, S = summaries, T = linker:table(stage).pointer, BOXED = abi.BOXED, type = type,
       to_number = results.to_number, add_to = numbers.add_to,
-      to_ordered = order.to_ordered, to_cell = order.to_cell,
+      to_ordered = order.to_ordered, to_cell = order.to_cell, site = misorder.site(node),
       unread = arithmetic.unread, say_unread = results.say_unread,
       check_condition = conditions.check, has_null = make_has_null(node.parts),
       to_measure = results.to_measure, place = place, bounds = make_bounds(node.parts),

@@ -2,6 +2,7 @@
 local abi = require "tidemill.abi"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
+local misorder = require "tidemill.api.misorder"
 local options = require "tidemill.api.options"
 local order = require "tidemill.api.order"
 local per_batch = require "tidemill.operators.aggregates.per_batch"
@@ -69,7 +70,8 @@ return {
    gather = function(w, node, stage)
       w:constant("to_score", order.split)
       w:add("local score, rest = %s(%s), 0", w:function_of(node), w:arguments(node.fn))
-      w:add("if type(score) ~= 'number' or score ~= score then score, rest = to_score(score) end")
+      w:add("if type(score) ~= 'number' or score ~= score then "
+         .. "score, rest = to_score(score, %d) end", misorder.site(node))
       local list = w:made(("top%d"):format(stage), node, make_list, "pointer")
       local put = w:made(list .. "_put", node, make_list, "put")
       w:add("if C.mill_top_wants(%s, score) then %s(score, rest, %s, %s, %s) end", list, put,

@@ -3,6 +3,7 @@
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
 local conditions = require "tidemill.api.conditions"
+local misorder = require "tidemill.api.misorder"
 local numbers = require "tidemill.values.numbers"
 local order = require "tidemill.api.order"
 local results = require "tidemill.api.results"
@@ -17,7 +18,7 @@ local M = {}
 local SCORE_BY_KEY = "\255" -- ROW_SCORE_BY_KEY
 
 --- For each kind of aggregate: the letter of its tag, and code in which X is what it takes of the
---- row, and TAG its tag.
+--- row, TAG its tag, and SITE its site (api/misorder.lua).
 ---
 ---     read    changes X, or raises an error; by default as in summarize
 ---     needs   where it stands alone: refuses an X that is nil or false
@@ -46,11 +47,11 @@ local KINDS = {
       items = "if X ~= nil then begin(TAG) by(X, false) put_nothing() end",
    },
    top = {
-      letter = "t", read = "X = to_score(X)",
+      letter = "t", read = "X = to_score(X, SITE) check_key(X, SITE)",
       items = "begin(TAG) by_score(X) by(time, false) put(1, v)",
    },
    top_keys = {
-      letter = "t", read = "X = to_rank(X)",
+      letter = "t", read = "X = to_rank(X, SITE) check_key(X, SITE)",
       items = "begin(TAG) by_score(X) by(k, false) put_pair(k, v)",
    },
    fold = { letter = "r", items = "begin(TAG) put(3, v)" },
@@ -59,7 +60,7 @@ for name, how in pairs { min = { "m", "by(X, false)" }, max = { "M", "by_score(t
    KINDS[name] = {
       letter = how[1], needs = "to_ordered(X)",
       read = "if X ~= X then to_measure(X) elseif X and type(X) ~= 'number' then "
-         .. "X = to_ordered(X) end",
+         .. "X = to_ordered(X, SITE) end check_key(X, SITE)",
       items = ("if X then begin(TAG) %s put(1, X) end"):format(how[2]),
    }
 end
@@ -156,6 +157,7 @@ local function write_parts(node)
       local names = {
          X = x, TAG = quoted(tag_of(kind.letter, part)), BUCKET = bucket_of(part, x),
          SMALLEST = quoted(tag_of("<", part)), LARGEST = quoted(tag_of(">", part)),
+         SITE = misorder.site(node, i),
       }
       local function fill(code) return (code:gsub("%f[%w]%u+%f[%W]", names)) end
       local counts_all = part.kind == "count" and not part.fn
@@ -251,11 +253,11 @@ local function make_tools(linker, node)
       end
       give(row, origin)
    end
-   function tools.to_rank(score)
+   function tools.to_rank(score, site)
       if not node.fn then order.refuse_row(score, node.n) end
-      return order.to_score(score)
+      return order.to_score(score, site)
    end
-   tools.type, tools.f = type, {}
+   tools.type, tools.f, tools.check_key = type, {}, misorder.check_key
    tools.to_score, tools.to_ordered = order.to_score, order.to_ordered
    tools.to_number, tools.to_measure = results.to_number, results.to_measure
    tools.unread, tools.say_unread = arithmetic.unread, results.say_unread

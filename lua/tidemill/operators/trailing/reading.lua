@@ -5,6 +5,7 @@
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
 local conditions = require "tidemill.api.conditions"
+local misorder = require "tidemill.api.misorder"
 local numbers = require "tidemill.values.numbers"
 local order = require "tidemill.api.order"
 local results = require "tidemill.api.results"
@@ -22,7 +23,7 @@ local VALUE_MAX = 64 * 1024 -- so that 50 aggregates fit into one state
 local LIST_MAX = 16 * 2 ^ 20
 
 --- Each appends a value that is not nil, or raises an error.
----@alias tidemill.TrailingWriter fun(list: ffi.cdata*, v: any, key: ffi.cdata*)
+---@alias tidemill.TrailingWriter fun(list: ffi.cdata*, v: any, key: ffi.cdata*, site: integer)
 
 ---@type tidemill.TrailingWriter
 local function write_summand(list, v)
@@ -31,9 +32,9 @@ local function write_summand(list, v)
 end
 
 ---@type tidemill.TrailingWriter
-local function write_extreme(list, v, key)
-   if type(v) ~= "number" or v ~= v then v = to_ordered(v) end
-   if type(v) ~= "string" and type(v) ~= "table" then return write_summand(list, v, key) end
+local function write_extreme(list, v, key, site)
+   if type(v) ~= "number" or v ~= v then v = to_ordered(v, site) end
+   if type(v) ~= "string" and type(v) ~= "table" then return write_summand(list, v, key, site) end
    pack(list, v)
 end
 
@@ -98,7 +99,8 @@ end]]
 ---@param i integer
 ---@return string
 local function write_code(node, i)
-   local part, write = node.parts[i], ("writers[%d](list, x%d, key)"):format(i, i)
+   local part = node.parts[i]
+   local write = ("writers[%d](list, x%d, key, %d)"):format(i, i, misorder.site(node, i))
    if node.needs_value then return write end
    return ("if x%d%s then %s else C.mill_pack_nil(list) %s end"):format(i,
       M.KINDS[part.kind].takes_false and " ~= nil" or "", write,

@@ -7,6 +7,7 @@
 ---     matched   (_, {left = {key =, value =}, right = rank}) -> (key, value with its rank)
 local decimals = require "tidemill.values.decimals"
 local integers = require "tidemill.values.integers"
+local misorder = require "tidemill.api.misorder"
 local order = require "tidemill.api.order"
 local records = require "tidemill.values.records"
 local target_keys = require "tidemill.api.outputs.target_keys"
@@ -41,21 +42,21 @@ function M.with_rank(v, name, rank)
    return records.with(v, { [name] = rank })
 end
 
-local function to_place(group, score, k)
+local function to_place(group, score, k, site)
    if type(group) == "nil" then error("partition_by returned nothing", 0) end
-   to_score(score)
+   to_score(score, site)
    return { group, score, k }
 end
 
 --- Changing rows are sorted by the keys of their scores. Beyond 2^53, the keys of decimals do not
 --- sort among those of integers (engine/pipeline/data/key.h), so such integers become decimals.
-local function to_sorted_place(group, score, k)
+local function to_sorted_place(group, score, k, site)
    local size = type(score) == "number" and abs(score)
       or integers.is_one(score) and abs(integers.near(score)) or 0
    if size >= 2 ^ 53 and size <= 2 ^ 64 then
       score = decimals.make(type(score) == "number" and ("%.0f"):format(score) or score)
    end
-   return (to_place(group, score, k))
+   return (to_place(group, score, k, site))
 end
 
 -- Each form has `write`, which returns the expressions of the new key and value, and `lineage`.
@@ -80,7 +81,7 @@ function placed.write(w, node)
    local group = node.is_list and "{" .. table.concat(parts, ", ") .. "}" or parts[1] or '"all"'
    local place = node.input.changes and w:constant("to_sorted_place", to_sorted_place)
       or w:constant("to_place", to_place)
-   return ("%s(%s, %s, %s)"):format(place, group, score, w.key), w.value
+   return ("%s(%s, %s, %s, %d)"):format(place, group, score, w.key, misorder.site(node)), w.value
 end
 
 function placed.lineage(t, node, row)

@@ -3,6 +3,7 @@
 --- does the same.
 local abi = require "tidemill.abi"
 local folds = require "tidemill.api.stages.folds"
+local misorder = require "tidemill.api.misorder"
 local order = require "tidemill.api.order"
 local values = require "tidemill.values.values"
 local views = require "tidemill.values.views"
@@ -52,7 +53,7 @@ function M.add(w, t, node)
    local score = node.fn and ("%s(%s, %s)"):format(w:function_of(node), w.value, w.key) or w.value
    w:constant("to_rank", order.split)
    w:add("local z, rest = %s, 0", score)
-   w:add("if type(z) ~= 'number' or z ~= z then z, rest = to_rank(z) end")
+   w:add("if type(z) ~= 'number' or z ~= z then z, rest = to_rank(z, %d) end", misorder.site(node))
    w:add("if s.kind == 0 or z >= s.num then %s(q, %s, z, rest, %s, %s)",
       w:made(("rank%d"):format(node.id), node, make, "keep"), w.value, w.time or "0", w.origin)
    folds.end_when_full(w, t)

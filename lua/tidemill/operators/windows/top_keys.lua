@@ -7,6 +7,7 @@ local changing = require "tidemill.operators.changes.aggregates"
 local entries = require "tidemill.api.stages.entries"
 local field_names = require "tidemill.api.field_names"
 local inputs = require "tidemill.api.inputs"
+local misorder = require "tidemill.api.misorder"
 local options = require "tidemill.api.options"
 local order = require "tidemill.api.order"
 local ranking = require "tidemill.operators.windows.ranking"
@@ -78,12 +79,12 @@ local function make_acc(linker, node)
       forget_keys()
       return is_after
    end
-   local acc = {}
+   local acc, site = {}, misorder.site(node)
    function acc.init() return {} end
    function acc.add(list, v, k, time, i)
       local score = v
       if f then score = f(v, k) else order.refuse_row(v, n) end
-      score = order.to_score(score)
+      score = order.to_score(score, site)
       if list[n] and loses(score, k, list[n]) then return end
       local entry = make_entry(v, time, i)
       entry[SCORE], entry[KEY] = score, k

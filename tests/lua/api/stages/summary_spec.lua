@@ -25,6 +25,7 @@ local function make_add(given)
    local summary = half.load_again("tidemill.api.stages.summary")
    abi.C = C
    local node = aggregates.check_row("summarize", given)
+   node.id = 1
    local columns = ffi.new("struct mill_column[?]", (SLOT + 1) * #node.parts)
    local summaries = ffi.new("struct mill_summaries", { columns = columns })
    local slots = ffi.new("struct mill_slot[?]", SLOT + 1)
