@@ -18,9 +18,10 @@ local M = {}
 ---@param value any
 local function add_table(moment, value)
    local planned = tables.planned_of(library.side_table_in(value))
-   if planned and not moment.tables[planned] then
-      moment.tables[planned], moment.tables[#moment.tables + 1] = true, planned
+   for _, known in ipairs(moment.tables) do
+      if known == planned then return end
    end
+   moment.tables[#moment.tables + 1] = planned
 end
 
 ---@param f function

@@ -26,7 +26,8 @@ M.BY_KEY = -math.huge
 --- The encoded key of the string or list that was checked last.
 M.key = abi.new_buffer(KEY_MAX)
 
-local key, packed, cell = M.key, abi.new_buffer(16 * KEY_MAX), ffi.new("struct mill_cell")
+local key, packed = M.key, abi.new_buffer(16 * KEY_MAX)
+local cell = ffi.new("struct mill_cell") ---@type any
 
 ---@param v any
 local function refuse(v)

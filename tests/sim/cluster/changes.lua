@@ -74,6 +74,10 @@ end
 
 if follows then edit_factors() end
 
+local function may_edit()
+   if follows and random(25) == 1 then edit_factors() end
+end
+
 local M = {}
 
 --- A clock before all times that rows wait for, between the near and the far ones, or after all.
@@ -101,7 +105,7 @@ function M.describe() return graph.lua end
 ---@return string message
 ---@return integer partition
 function M.change(n)
-   if follows and random(25) == 1 then edit_factors() end
+   may_edit()
    local name, ahead = random(3) == 1 and "b" or "a", random(0, 18)
    local id = random(key_count) + math.floor(n / 8) -- old keys rest, so no change mends a fault
    local v, ms = random(5) > 1 and random(0, 99), BEGIN_MS + (n + ahead) * STEP_MS + ahead

@@ -1,6 +1,7 @@
 /* The entries of a ledger whose rows were not given in an epoch: withdrawn, forgotten or settled.
  */
 #include "pipeline/data/key.h"
+#include "pipeline/flow/change.h"
 #include "pipeline/stage/changes/ledger_run.h"
 #include "pipeline/stage/shard.h"
 

@@ -79,6 +79,14 @@ local function keep_zone(t, node, row)
 end
 
 ---@param t table compile/lineage.lua
+---@param node table a top_keys with as_list
+---@param key table
+---@return table term
+local function key_of_list(t, node, key)
+   return node.is_grouped and t.terms.field(key, 1) or t.terms.constant("all")
+end
+
+---@param t table compile/lineage.lua
 ---@param node table
 ---@param row table
 ---@return table row
@@ -94,9 +102,8 @@ function M.lineage(t, node, row)
    t:rule("correct_for", node.window and node.window.correct_for)
    local value, chosen = way_of(node)(t, node, row, origin)
    local window = t.result("window", time, windows)
-   local group = node.is_grouped and t.terms.field(key, 1) or t.terms.constant("all")
    return t.with(row, {
-      key = node.as_list and group or key, value = value,
+      key = node.as_list and key_of_list(t, node, key) or key, value = value,
       origin = chosen or origin, window = window, time = not is_endless and window or nil,
    })
 end

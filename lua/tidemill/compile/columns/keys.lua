@@ -294,14 +294,20 @@ local function is_fixed(term, window, seen)
    return term.op ~= "symbol" and term.op ~= "result"
 end
 
+--- Whether a node gives at most one pair for each window.
+---@param node table
+---@return boolean
+local function gives_one(node)
+   local stage = node.stage and node or node.last_stage or node
+   return stage.built_in == "top_keys" and stage.n == 1 and not stage.may_exceed
+end
+
 --- Refuse a window as the whole key of a table, if a window may have several pairs.
 ---@param node table
 ---@param fits tidemill.KeyFit[]
 local function check_window_alone(node, fits)
    local input, first = node.input, fits[1]
-   local stage = input.stage and input or input.last_stage or input
-   if not (first and input.windowed and node.columns.replaces_rows)
-      or stage.built_in == "top_keys" and stage.n == 1 and not stage.may_exceed then
+   if not (first and input.windowed and node.columns.replaces_rows) or gives_one(input) then
       return
    end
    for _, fit in ipairs(fits) do

@@ -42,16 +42,17 @@ local function lineage(t, node, row)
    return t.with(row, { value = t.result("stamp", t.terms.constant(node.stamp_field), row.value) })
 end
 
---- The stage of latest(), for rows that it stamps first. They follow its input, whatever that is.
-local STAGE = setmetatable({ lineage = lineage }, { __index = latest })
-
-function STAGE.describe(node)
+---@param node table
+---@return table
+local function describe(node)
    local described = latest.describe(node)
    described.settings.follows_input, described.detail = true, node.stamp_field
    return described
 end
 
-function STAGE.gather(w, node)
+---@param w table
+---@param node table
+local function gather(w, node)
    local v = w:fresh("v")
    w:add("local %s if not %s[4] then", v, w.key) -- else the row is withdrawn
    write(w, node)
@@ -59,6 +60,10 @@ function STAGE.gather(w, node)
    w.value = v
    latest.gather(w, node)
 end
+
+--- The stage of latest(), for rows that it stamps first. They follow its input, whatever that is.
+local STAGE = setmetatable({ describe = describe, gather = gather, lineage = lineage },
+   { __index = latest })
 
 --- A value without fields must fail before the ledger, so that its last version is withdrawn.
 local function key_of_pair(k, v) return { check_record(v) or false, k } end

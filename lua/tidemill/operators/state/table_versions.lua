@@ -134,10 +134,10 @@ local function check_path(path, first)
    elseif not from.event then
       options.fail("join_latest: the rows of %s at %s have no time, so their versions cannot be "
          .. "placed among the events. They need event_time(); %s", step_names.of(from), from.line,
-         from.time_advice or "put it before " .. step_names.of(from))
+         from.time_advice or ("put it before " .. step_names.of(from)))
    end
    for _, step in ipairs(path.steps) do
-      if operators.of(step).role == "flat" then lists = lists + 1 end
+      if assert(operators.of(step)).role == "flat" then lists = lists + 1 end
    end
    if #path.steps > STEPS_MAX or lists > LISTS_MAX then
       options.fail("join_latest: at most %d steps, and %d of them flat, may be between a table and "
@@ -210,7 +210,7 @@ function M.add(left, right)
    local event, shares_keys = inputs.unite_events(timed), right.changes.shares_keys
    local streams, parts, awaits = {}, {}, false
    for i, path in ipairs(paths) do
-      streams[i] = add_path(path, shares_keys and i or nil, event)
+      streams[i] = add_path(path, shares_keys and i or nil, assert(event))
       parts[".versions" .. (i > 1 and i or "")] = streams[i].node.stands_for
       awaits = awaits or path.table.when_awaited ~= nil
    end
