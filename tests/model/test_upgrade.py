@@ -65,7 +65,8 @@ def of_changing_rows(seed):
     text = "".join(given.batch() for _ in range(6)) + given.pause()
     size = len(text.splitlines()) // 4 + 1
     source = f'job:file_stream("in", {{ format = "json", max_records_per_batch = {size} }})'
-    return graphs.script([graphs.Graph("g", seed)], source=source), {"in": text}
+    graph = graphs.Graph("g", seed, without=["ranks"])  # the release has no such options
+    return graphs.script([graph], source=source), {"in": text}
 
 
 KINDS = [of_batches, in_event_time, of_changing_rows]
