@@ -131,9 +131,8 @@ static void add_operators(const struct identity_set *members, struct buffer *int
     for (uint32_t k = 0; k < members->count; k++) {
         const struct identity *i = &members->items[k];
         if (state_form_is_listed(i)) {
-            pack_map(&list, 3);
+            pack_map(&list, 2);
             pack_text(&list, "operator", i->identity);
-            pack_text(&list, "kind", i->kind);
             pack_flag(&list, "is_default", i == meant);
             count++;
         }

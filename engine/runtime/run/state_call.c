@@ -27,12 +27,13 @@ static char *path_of(const struct state_call *c, const struct data_folder *data,
 
 void state_call_pack(const struct state_edit_result *result, uint64_t batch, struct buffer *into)
 {
-    pack_map(into, 5);
+    pack_map(into, 6);
     pack_number(into, "batch", (double)batch);
     pack_number(into, "set", (double)result->set_count);
     pack_number(into, "deleted", (double)result->deleted_count);
     pack_slice(into, "summary", buffer_slice(&result->summary));
     pack_slice(into, "remarks", buffer_slice(&result->remarks));
+    pack_slice(into, "states", buffer_slice(&result->states));
 }
 
 static int edit(const struct state_call *c, struct driver *d, struct buffer *answer,

@@ -43,7 +43,7 @@ local function find_key(options)
 end
 
 local function report(answer, options, say)
-   joined_tables.remark(answer, options.data)
+   joined_tables.remark(answer)
    for remark in answer.remarks:gmatch("[^\n]+") do say(remark, "warn") end
    if options.json then
       printing.json { batch = answer.batch, set = answer.set, deleted = answer.deleted }

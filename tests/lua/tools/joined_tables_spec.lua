@@ -1,17 +1,11 @@
 -- Goal: only an edit of a table that leaves a join behind gets the remark.
--- Method: an engine that lists fixed operators.
-local half = require "half"
+-- Method: answers that list fixed states.
+local joined_tables = require "tidemill.tools.joined_tables"
 
 local function remarks(summary)
-   local engine = package.loaded["tidemill.engine"]
-   package.loaded["tidemill.engine"] = { ask = function()
-      return { { operator = "rows", kind = "latest" }, { operator = "n", kind = "running_sum" },
-         { operator = "j.versions", kind = "map_with_state" } }
-   end }
-   local joined_tables = half.load_again("tidemill.tools.joined_tables")
-   package.loaded["tidemill.engine"] = engine
-   local answer = { summary = summary, remarks = "" }
-   joined_tables.remark(answer, "data")
+   local answer = { summary = summary, remarks = "",
+      states = "latest rows\nrunning_sum n\nmap_with_state j.versions\n" }
+   joined_tables.remark(answer)
    return answer.remarks
 end
 

@@ -12,12 +12,14 @@
 
 void state_edit_result_init(struct state_edit_result *r)
 {
-    *r = (struct state_edit_result){.summary.max = TEXT_BYTES_MAX, .remarks.max = TEXT_BYTES_MAX};
+    *r = (struct state_edit_result){
+        .summary.max = TEXT_BYTES_MAX, .remarks.max = TEXT_BYTES_MAX, .states.max = MIB};
 }
 
 void state_edit_result_deinit(struct state_edit_result *r)
 {
     buffer_deinit(&r->summary);
+    buffer_deinit(&r->states);
     buffer_deinit(&r->remarks);
     memory_free(r->unfit);
 }
@@ -66,6 +68,15 @@ static void sum_up(const struct edit_lines *l, struct state_edit_result *r)
     }
 }
 
+static void list_states(const struct identity_set *members, struct buffer *into)
+{
+    for (const struct identity *i = members->items; i < members->items + members->count; i++) {
+        if (state_form_is_listed(i)) {
+            (void)!buffer_printf(into, "%s %s\n", i->kind, i->identity);
+        }
+    }
+}
+
 static int report_mistakes(const struct edit_lines *l, struct state_edit_result *r, struct error *e)
 {
     OWNED_BUFFER text = {.max = TEXT_BYTES_MAX};
@@ -106,6 +117,7 @@ int state_edit_build(const struct state_edit *edit, struct store *store,
     rc = rc == 0 && result->has_members ? put_members(&l) : rc;
     if (rc == 0 && l.operator_count > 0) {
         sum_up(&l, result);
+        list_states(&l.members, &result->states);
     } else if (rc == 0 && l.left_out > 0 && l.mistake_count == 0) {
         rc = error_set(e, MILL_EINVAL, "no line is about %.*s", (int)edit->operator_name.size,
                        edit->operator_name.data);

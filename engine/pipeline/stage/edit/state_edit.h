@@ -25,6 +25,7 @@ struct state_edit_result {
     bool has_members;       /**< the store had no members, and takes them from the lines */
     struct buffer summary;  /**< one phrase */
     struct buffer remarks;  /**< lines for the person */
+    struct buffer states;   /**< a line for each state of the job: its kind, a blank, its name */
     char *unfit;            /**< with `recorded`: a phrase about the lines left out; or NULL */
 };
 

@@ -16,7 +16,7 @@ local function edit(data, called, operator, key, change)
    local text = ('{"key":%s,%s}'):format(exact_json(called, "key", key), change)
    local answer, err = engine.edit_state(data, { operator = operator, text = text })
    if not answer then error(("%s: %s"):format(called, (err:gsub("^line 1: ", ""))), 0) end
-   joined_tables.remark(answer, data)
+   joined_tables.remark(answer)
    for remark in answer.remarks:gmatch("[^\n]+") do engine.log("warn", remark) end
    if answer.summary == "" then
       engine.log("warn", ("%s: %q has no state of the key %s, so nothing was changed")
