@@ -103,6 +103,9 @@ struct scan {
     struct mill_shuffle *marks; /* NULL: end with 1 at the first thing to do */
     struct buffer address;
     uint64_t count;
+    /* Ranges in which nothing can be due. A walk costs a read of each table file. */
+    bool skips_deadlines;
+    bool skips_expiries;
 };
 
 static int add_mark(struct scan *s, struct slice key, struct change_window window, struct error *e)
@@ -185,8 +188,8 @@ static int scan(struct scan *s, bool marks_all, struct error *e)
         rc = scan_between(s, 1, end_of(t->expired_ms), remove_expired, e);
     }
     if (rc == 0 && t->has_deadlines) {
-        rc = scan_between(s, 1, end_of(t->now_ms), mark_due, e);
-        rc = rc == 0
+        rc = s->skips_deadlines ? 0 : scan_between(s, 1, end_of(t->now_ms), mark_due, e);
+        rc = rc == 0 && !s->skips_expiries
                  ? scan_between(s, GROUP_EXPIRY, GROUP_EXPIRY + end_of(t->expired_ms), mark_due, e)
                  : rc;
     }
@@ -197,7 +200,7 @@ static int scan(struct scan *s, bool marks_all, struct error *e)
 int group_times_mark(struct group_times *times, struct stage_chunk *c, bool marks_all,
                      struct mill_shuffle *marks, struct error *e)
 {
-    struct scan s = {times, c->task, marks, {.max = SIZE_MAX / 2}, 0};
+    struct scan s = {.times = times, .task = c->task, .marks = marks, .address.max = SIZE_MAX / 2};
     return scan(&s, marks_all, e);
 }
 
@@ -206,9 +209,12 @@ int group_times_mark(struct group_times *times, struct stage_chunk *c, bool mark
 bool groups_are_idle(const struct graph_stage *stage, const struct stage_task *t)
 {
     struct stage_task own = *t;
+    bool only_expires = settings_flag(&stage->settings, "only_expires");
     FOR_EACH_SHARD (shard, t->is_due ? ~t->ignored_shards : 0) {
         struct group_times times;
-        struct scan s = {&times, &own, NULL, {.max = SIZE_MAX / 2}, 0};
+        struct scan s = {.times = &times, .task = &own, .address.max = SIZE_MAX / 2};
+        s.skips_deadlines = only_expires;
+        s.skips_expiries = only_expires && t->earned_ms == t->earned_before_ms;
         own.shard = shard;
         if (group_times_read(&times, stage, &own, NULL) != 0 || scan(&s, false, NULL) != 0 ||
             times.closed_before_ms < times.stored.gone_ms) {

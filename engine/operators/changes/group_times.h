@@ -8,8 +8,9 @@
  * A group without a window may have a deadline. It then has an item in AREA_PANE, at or before that
  * time. Each shard has a note, struct group_note.
  *
- * The stage's settings say which of these it has: `closes`, `expires`, `has_deadlines`. All times
- * are real ones, not those of window_scaled.
+ * The stage's settings say which of these it has: `closes`, `expires`, `has_deadlines`. With
+ * `only_expires`, each deadline has GROUP_EXPIRY, and goes by the times of records. All times are
+ * real ones, not those of window_scaled.
  *
  * @thread any, but for group_times_mark and group_times_schedule
  */

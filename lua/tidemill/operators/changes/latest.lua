@@ -88,7 +88,7 @@ function M.describe(node)
       settings = {
          ttl_ms = node.ttl, shape = node.ttl, is_by_time = node.orders_by_time,
          skips_repeats = node.skips_repeats, expires = node.expires,
-         has_deadlines = not node.windowed,
+         has_deadlines = not node.windowed, only_expires = not (node.windowed or node.ttl),
          marked_table = node.reads_envelopes and (node.only_table or ""),
          has_no_times = not (node.ttl or node.event or node.windowed),
          repeats_end_at_ledgers = node.repeats_end_at_ledgers, judged_ms = node.judged_ms,
