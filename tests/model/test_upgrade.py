@@ -54,7 +54,10 @@ def in_event_time(seed):
     names = {source: f"in{job.streams.index(source)}" for source in job.sources()}
     sources = {source: f'job:file_stream("{name}", {{ format = "json", max_records_per_batch = 10 }})'
                for source, name in names.items()}
-    return job.script(outputs, sources, ', idle = "never"') + "return job\n", {
+    text = job.script(outputs, sources, ', idle = "never"') + "return job\n"
+    if "partition_by" in text:  # the release has no such option
+        return in_event_time(seed + 1_000_000)
+    return text, {
         name: "".join(json.dumps(event) + "\n"
                       for event in running.in_disorder(source.events, source.disorder, seed))
         for source, name in names.items()}
