@@ -33,7 +33,7 @@ it("a time may be in any unit that mill.time knows, or far away", function()
 end)
 
 it("what is no time is an error", function()
-   for _, wrong in ipairs { true, {}, 0 / 0, "" } do
+   for _, wrong in ipairs { true, {}, 0 / 0, "soon" } do
       assert.matches("is not a time", half.failure(at(0).passed, wrong))
    end
    assert.matches("no zone", half.failure(at(0).today, "Mars/Olympus"))
