@@ -183,11 +183,9 @@ static int step(struct store_iterator *i, struct slice *rest, struct error *e)
     struct slice key;
     struct slice value;
     int rc = store_next(i, &key, &value, e);
-    if (rc == 1 && key.size <= PREFIX_BYTES + TIME_BYTES) {
-        return copy_damaged(e);
-    }
-    *rest = rc == 1 ? slice_after(key, PREFIX_BYTES) : STATE_EMPTY;
-    return rc;
+    bool is_whole = rc == 1 && key.size > PREFIX_BYTES + TIME_BYTES;
+    *rest = is_whole ? slice_after(key, PREFIX_BYTES) : STATE_EMPTY;
+    return rc == 1 && !is_whole ? copy_damaged(e) : rc;
 }
 
 static int mark_timers(struct reruns *r, struct error *e)
@@ -312,7 +310,7 @@ struct old_copy {
 static int read_old(struct slice stored, struct old_copy *old, struct error *e)
 {
     old->exists = stored.data != NULL;
-    old->due_ms = stored.size > TIME_BYTES ? bytes_get_u64(stored.data) : 0;
+    old->due_ms = old->exists && stored.size > TIME_BYTES ? bytes_get_u64(stored.data) : 0;
     return old->exists && stored.size <= TIME_BYTES ? copy_damaged(e) : 0;
 }
 
