@@ -3,6 +3,7 @@
 --- (engine/pipeline/stage/changes/reruns.h).
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
+local doubts = require "tidemill.api.doubts"
 local marks = require "tidemill.values.marks"
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
@@ -15,6 +16,10 @@ local M = {}
 
 local DAY_MS_MAX = 49 * 3600 * 1000 -- a zone that crosses the date line has a date twice
 local ZONES_MAX = 1000
+
+local UNSEEN = "%s calls mill.%s in a way that could not be seen at the start, so its rows are not "
+   .. "computed again when the answer changes. Write the call in the step's own function, or in a "
+   .. "local function above it"
 
 --- For a stage with timers of its own: set `due[0]` to math.huge, and call the script's functions.
 --- Then it has the earliest time, in ms since 1970, at which one of their answers changes.
@@ -73,6 +78,16 @@ local function find_day(zone, now)
    }
 end
 
+--- Warn if the operator that runs has changing rows, which will not follow an answer.
+---@param spec table of the script's run
+---@param name string
+local function check_followed(spec, name)
+   local operator = spec.operators and spec.operators[spec.control.op]
+   if not (operator and operator.ignores_clock) then return end
+   operator.ignores_clock = false
+   doubts.say("clock in " .. operator.label, UNSEEN:format(operator.label, name))
+end
+
 --- Add both functions to the `mill` of a script.
 ---@param mill table
 ---@param spec table of the script's run
@@ -90,6 +105,7 @@ function M.add(mill, spec)
       if control.host ~= nil then C.mill_change_await(control, ms) end
       if ms <= now_of(control) then return true end
       if ms < due[0] then due[0] = ms end
+      check_followed(spec, name)
       return false
    end
 

@@ -71,6 +71,30 @@ local function check_events(node, readers)
    doubts.at_start(node, ASKS_ONCE:format(step_names.of(node), step_names.label(keeper)))
 end
 
+--- Whether the rows of a node meet a ledger on each of their ways.
+---@param node table
+---@param readers table
+---@return boolean
+local function has_ledgers(node, readers)
+   for _, reader in ipairs(readers[node]) do
+      local after = reader.node
+      if not (after.reads_changes or after.changes and has_ledgers(after, readers)) then
+         return false
+      end
+   end
+   return true
+end
+
+--- Whether a call of mill.passed is followed, or else the checks at the start have seen it.
+---@param moment tidemill.Moment
+---@param changes table of the rows that its functions get
+---@param is_ledgered boolean
+---@return boolean?
+local function is_covered(moment, changes, is_ledgered)
+   local is_lasting = not changes.has_events and changes.for_ms == math.huge
+   return moment.awaits or moment.may_await and is_lasting and is_ledgered
+end
+
 ---@param node table
 ---@param moment tidemill.Moment
 local function check_clock(node, moment)
@@ -106,8 +130,10 @@ end
 
 ---@param node table a stage that reads changing rows
 ---@param changes table
+---@return boolean? is_covered
 local function check_reader(node, changes)
-   check_step(node, moments.of_reader(node), changes)
+   local of_rows = moments.of_reader(node)
+   check_step(node, of_rows, changes)
    local moment = moments.of_folds(node)
    check_clock(node, moment)
    if moment.awaits then fail(node, IN_FOLD, "the clock") end
@@ -119,6 +145,7 @@ local function check_reader(node, changes)
          editions.refuse("corrected_rows", text, node)
       end
    end
+   return is_covered(of_rows, changes, true)
 end
 
 --- The steps after a node were chosen when it was added (operators/changes/inference.lua).
@@ -153,33 +180,54 @@ end
 
 ---@param node table of changing rows
 ---@param readers table
+---@return boolean? is_covered
 local function check_results(node, readers)
    local moment = moments.of_results(node)
    check_known_in_time(node, moment)
    if stays(node, readers) then check_step(node, moment, node.changes) end
    for _, t in ipairs(moment.tables) do
-      if tables.corrects(t, node.job) then return check_updates(node, t, node, readers) end
+      if tables.corrects(t, node.job) then
+         check_updates(node, t, node, readers)
+         break
+      end
    end
+   -- An aggregate of events also runs functions for which one answer is right.
+   if node.stage and not node.reads_changes and not moment.may_await then return true end
+   return is_covered(moment, node.changes, moment.may_await and has_ledgers(node, readers))
 end
 
+--- Check the functions that make a node's changing rows, and those with which it reads such rows.
 ---@param node table
+---@param before table its first input
 ---@param readers table
-local function check_node(node, readers)
+---@return boolean ignores_clock
+local function check_rows(node, before, readers)
+   local reads = node.reads_changes and before.changes
+   if not (node.changes or reads) then return false end
+   local covers_results = node.changes and check_results(node, readers)
+   local covers_input = reads and check_reader(node, before.changes)
+   return not (covers_results or covers_input)
+end
+
+---@param operator table
+---@param readers table
+local function check_operator(operator, readers)
+   local node = operator.node
    local before = inputs.of(node)[1] or {}
    if node.input and not before.changes then check_events(node, readers) end
-   if node.changes then check_results(node, readers) end
-   if node.reads_changes and before.changes then check_reader(node, before.changes) end
+   operator.ignores_clock = check_rows(node, before, readers)
    if node.judges_rows and (before.changes or before.reads_changes) then
       check_clock(node, moments.of { node.fn or false, node.other_fns })
    end
 end
 
---- Warn of the steps whose results would go stale, or refuse them.
+--- Warn of the steps whose results would go stale, or refuse them. An operator gets `ignores_clock`
+--- if a call of mill.passed that the analysis has missed would leave its rows stale.
 ---@param plan table
 ---@param readers table of graph.find_readers
 function M.check(plan, readers)
    for _, operator in ipairs(plan.operators) do
-      if operator.needed then check_node(operator.node, readers) end
+      if operator.needed then check_operator(operator, readers) end
    end
 end
 

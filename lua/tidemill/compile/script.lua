@@ -265,7 +265,7 @@ function M.plan(spec)
    else
       spec.fingerprint = fingerprint.of(made)
    end
-   spec.is_running = true
+   spec.is_running, spec.operators = true, made.operators
    for i, operator in ipairs(made.operators) do spec.labels[i] = operator.label end
    return made
 end
