@@ -88,7 +88,7 @@ end
 --- Whether a call of mill.passed is followed, or else the checks at the start have seen it.
 ---@param moment tidemill.Moment
 ---@param changes table of the rows that its functions get
----@param is_ledgered boolean
+---@param is_ledgered boolean?
 ---@return boolean?
 local function is_covered(moment, changes, is_ledgered)
    local is_lasting = not changes.has_events and changes.for_ms == math.huge
