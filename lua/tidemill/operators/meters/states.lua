@@ -11,6 +11,7 @@ local similar = require "tidemill.api.similar"
 local M = {}
 
 local NILS_MAX, SKIPS_MAX = 100, 1024 -- records, until a job that goes on warns
+local WATCHED_MAX = 4096 -- keys and parts of keys, whose kinds of message are compared
 --- The usual names of the field that tells what a message is about.
 local KIND_NAMES = set_of "kind type event event_type message_type msg_type topic metric \z
    measurement signal sensor tag name"
@@ -138,23 +139,45 @@ local function once(text)
    end
 end
 
---- Make a function that sees each reading, and warns if `false` comes for another kind of message
---- than `true` does, as with `e.kind == "state" and e.value == 1`.
+--- Make a function that gives the same table for the same key, or nil for a key beyond the first
+--- few thousand. Parts of keys that are neither text nor numbers count as equal.
+---@return fun(k: any): table?
+local function new_notes()
+   local all, left = { parts = {} }, WATCHED_MAX
+   local function below(note, part)
+      if type(part) ~= "string" and type(part) ~= "number" or part ~= part then part = true end
+      if not note.parts[part] and left > 0 then
+         note.parts[part], left = { parts = {} }, left - 1
+      end
+      return note.parts[part]
+   end
+   return function(k)
+      if type(k) ~= "table" then return below(all, k) end
+      local note = all
+      for i = 1, #k do note = note and below(note, k[i]) end
+      return note
+   end
+end
+
+--- Make a function that sees each reading, and warns if a key gets `false` for another kind of
+--- message than `true`, as with `e.kind == "state" and e.value == 1`.
 ---@param fields tidemill.ReadField[]
 ---@param label string
----@return fun(v: any, x: any)?
+---@return fun(v: any, k: any, x: any)?
 local function watch_kinds(fields, label)
    local name
    for _, field in ipairs(fields[2] and fields or {}) do
       if KIND_NAMES[field.path[1]] and not field.path[2] then name = name or field.path[1] end
    end
    if not name then return nil end
-   local say, of_true, of_false = once(OTHER_KIND:format(label, name, name)), nil, nil
-   return function(v, x)
+   local say, note_of = once(OTHER_KIND:format(label, name, name)), new_notes()
+   return function(v, k, x)
       local is_missing, kind = lacks(v, name)
       if is_missing or type(kind) ~= "string" and type(kind) ~= "number" then return end
-      if x then of_true = kind elseif kind ~= of_true then of_false = kind end
-      if of_true and of_false and of_true ~= of_false then say() end
+      local seen = note_of(k)
+      if not seen then return end
+      if x then seen.of_true = kind elseif kind ~= seen.of_true then seen.of_false = kind end
+      if seen.of_true and seen.of_false and seen.of_true ~= seen.of_false then say() end
    end
 end
 
@@ -197,7 +220,7 @@ function M.skipping(f, label, host, has_watermark)
          if nils.is_open then nils.suspect() end
          return nil
       end
-      if watch_kind then watch_kind(v, x) end
+      if watch_kind then watch_kind(v, k, x) end
       return x
    end
 end
