@@ -25,6 +25,7 @@ local M = {}
 ---@field reads_clock boolean? without mill.passed or mill.today
 ---@field awaits boolean? with one of these
 ---@field side_tables table<ffi.cdata*, true> those that it reads
+---@field loaded table<table, true> the tables in variables that it may get hold of
 ---@field may_hide_calls boolean? it may call functions that were not looked at
 ---@field sampled table<table, true> the tables of which only some members were looked at
 ---@field prints boolean?
@@ -106,6 +107,7 @@ local function note_loaded(effects, object)
    effects.may_hide_calls = effects.may_hide_calls or object.is_sample and object.may_be_table
    for _, value in ipairs(object.values) do
       local effect = library.effect_of(value)
+      if type(value) == "table" then effects.loaded[value] = true end
       effects.awaits = effects.awaits or effect.awaits
       effects.reads_clock = effects.reads_clock or library.tells_time(effect)
       effects.may_hide_calls = effects.may_hide_calls or effect.hides
@@ -135,7 +137,7 @@ end
 ---@return tidemill.CallEffects
 function M.of(f)
    local effects = { outer = {}, doubted = {}, written = {}, changes = {}, keeps = {}, frames = {},
-      sampled = {}, side_tables = {}, is_complete = true }
+      sampled = {}, side_tables = {}, loaded = {}, is_complete = true }
    local seen = {}
    if library.is_of_script(f) then effects.frames, effects.is_complete = frames.of(f) end
    effects.changes_tables, effects.may_be_outer = not effects.is_complete, not effects.is_complete

@@ -12,6 +12,7 @@ local identities = require "tidemill.analysis.identities"
 local inner = require "tidemill.analysis.inner"
 local lengths = require "tidemill.analysis.lengths"
 local library = require "tidemill.analysis.library"
+local metamethods = require "tidemill.analysis.metamethods"
 local paths = require "tidemill.analysis.paths"
 local presence = require "tidemill.analysis.presence"
 local repeatable = require "tidemill.analysis.repeatable"
@@ -26,8 +27,7 @@ local ASSIGNS = set_of "USETV USETN USETS USETP GSET"
 local IMPURE = set_of "GGET FNEW LOOP" -- a loop may never end
 local SCALARS = require("tidemill.analysis.heap").SCALARS
 local PRINTING = set_of "print io execute"
-local UNFOLLOWED = set_of "__newindex __add __sub __mul __div __mod __pow __unm __concat __len \z
-   __eq __lt __le __tostring __pairs __ipairs __gc"
+local UNFOLLOWED, has_metamethod = metamethods.UNFOLLOWED, metamethods.has_one
 
 ---@class tidemill.Summary
 ---@field f function? nil: nothing is known of it
@@ -152,25 +152,6 @@ local function changes_variable(f)
    return false
 end
 
---- Whether a table has a metamethod of the script that the analysis does not follow, or a function
---- sets one.
----@param value function|table
----@return boolean
-local function has_metamethod(value)
-   local found = false
-   if library.is_of_script(value) then
-      bytecode.each_function(value --[[@as function]], function(list)
-         for _, ins in ipairs(list) do found = found or UNFOLLOWED[ins.constant] or false end
-      end)
-   elseif type(value) == "table" then
-      for name in pairs(UNFOLLOWED) do
-         local method = rawget(value, name)
-         found = found or type(method) == "table" or library.is_of_script(method)
-      end
-   end
-   return found
-end
-
 --- The values that a function or a table leads to. A function of the library leads to none.
 ---@param value function|table
 ---@return table
@@ -238,16 +219,21 @@ function Summary:reach()
    return self.reached or {}
 end
 
---- Whether it may run code, or read a side table, that its effects do not show.
+--- Whether it may run any code that it can reach, beyond what its effects and Summary:hidden show.
 ---@return boolean
 function Summary:may_hide_calls()
    if self:effects().may_hide_calls then return true end
-   for value in pairs(self:reach()) do
-      local index = type(value) == "table" and rawget(value, "__index")
-      if has_metamethod(value) or index and library.is_side_table(index) then return true end
+   for _, frame in ipairs(self:effects().frames) do
+      for _, ins in ipairs(frame.list) do
+         if ins.op == "TSETS" and UNFOLLOWED[ins.constant] then return true end
+      end
    end
    return false
 end
+
+--- The functions and side tables that it may use through metamethods, which its effects leave out.
+---@return any[]
+function Summary:hidden() return metamethods.hidden_in(self:effects().loaded) end
 
 --- Whether it, or a function that it can reach, is too long for the analysis.
 ---@return boolean

@@ -68,12 +68,21 @@ end
 
 ---@param moment tidemill.Moment
 ---@param f function of the script
-local function add_effects(moment, f)
+---@param seen table<function, true>
+local function add_effects(moment, f, seen)
    local known = summary.of(f)
    local effects = known:effects()
    moment.awaits = moment.awaits or effects.awaits
    moment.reads_clock = moment.reads_clock or effects.reads_clock
    for handle in pairs(effects.side_tables) do add_table(moment, handle) end
+   for _, value in ipairs(known:hidden()) do
+      if type(value) ~= "function" then
+         add_table(moment, value)
+      elseif not seen[value] then
+         seen[value] = true
+         add_effects(moment, value, seen)
+      end
+   end
    if not known:may_hide_calls() then return end
    add_reachable(moment, known:reach())
    add_modules(moment, known:reach())
@@ -96,7 +105,7 @@ local function add(moment, value, seen)
    end
    if type(value) ~= "function" or seen[value] or field_names.of(value)[1] then return end
    seen[value] = true
-   if library.is_of_script(value) then return add_effects(moment, value) end
+   if library.is_of_script(value) then return add_effects(moment, value, seen) end
    add_of_library(moment, library.effect_of(value))
    for _, inner in ipairs(library.is_known(value) and {} or captured_by(value)) do
       if type(inner) == "function" then add(moment, inner, seen) end
