@@ -25,6 +25,8 @@ local EARLIER, OWN = "\0", "\1"
 local OPTIONS = rooms.options("Stream", "with_previous")
 local REGROUP = "Put with_previous before it, or one result for each key and window after it, "
    .. "as in :by_window():sum():with_previous()"
+local TAKEN = "the value has a field %q already; give the earlier result another name: "
+   .. '{ as = "earlier" }'
 
 local function fail(format, ...) options.fail("with_previous: " .. format, ...) end
 
@@ -191,7 +193,9 @@ end
 local function make_beside(as)
    return function(own, earlier)
       if type(earlier) == "nil" then earlier = null end
-      return with(has_fields(own) and own or { value = own }, { [as] = earlier })
+      if not has_fields(own) then return with({ value = own }, { [as] = earlier }) end
+      if own[as] ~= nil then error(TAKEN:format(as), 0) end
+      return with(own, { [as] = earlier })
    end
 end
 
