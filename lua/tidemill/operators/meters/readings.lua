@@ -201,8 +201,8 @@ function M.gather(w, node, stage)
    local watermark = w:table(stage, "pointer") .. ".needed_ms"
    local late, has_held = ("%s < %s"):format(w.time, watermark), false
    for _, series in ipairs(node.series) do has_held = has_held or takes_late(series) end
-   if has_held then
-      w:add("if %s then %s(%s, %s, %s, %s, %s) end", late,
+   if has_held then -- a record for which this fails is late all the same, and no dead letter
+      w:add("if %s then %s(%s, %s, %s, %s, %s, %s) end", late, w:constant("try_late", pcall),
          w:made("late_readings" .. node.id, node, make, "put_late"), w.key, w.value, watermark,
          w.origin, w.time)
    end
