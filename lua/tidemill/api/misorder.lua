@@ -6,6 +6,7 @@ local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
 local doubts = require "tidemill.api.doubts"
 local numbers = require "tidemill.values.numbers"
+local step_names = require "tidemill.api.step_names"
 
 local C = abi.C
 local type, abs = type, math.abs
@@ -20,6 +21,7 @@ local M = {}
 local NO_TIME, UNSORTED = 0, 1 -- engine/pipeline/data/time_form.h
 local INTEGER, DECIMAL = 1, 2
 local SITES_OF_NODE = 64 -- more than LIMIT_AGGREGATES_MAX
+local NODES_MAX = 16777213 -- a prime that keeps sites below 2^31
 
 local TIMES = 'min, max or top compares times as text, and "%s" does not sort by time%s. Compare '
    .. "what mill.time makes of them, as in max(e -> mill.time(e.time)); to get the text, write "
@@ -30,37 +32,40 @@ local LARGE = "min, max, top or top_keys of changing rows has got both decimals 
    .. "as in max(r -> mill.decimal(r.n))"
 
 -- By site: the form that was met last.
-local time_forms, large_forms = {}, {}
+local time_forms, large_forms = setmetatable({}, { __mode = "k" }), {}
 local has_said_times, has_said_large = false, false
 
---- The site of a node's aggregate.
+--- The site of a node's aggregate. C keeps the forms over a reload, which may give a node's id to
+--- another, so the site also depends on what the node is called.
 ---@param node table
 ---@param i integer? of the aggregate, if the node has several
 ---@return integer
-function M.site(node, i) return node.id * SITES_OF_NODE + (i or 0) end
-
-local lone_sites = 0
-
---- A site for values that only this Lua state meets.
----@return integer
-function M.lone_site()
-   lone_sites = lone_sites + 1
-   return -lone_sites
+function M.site(node, i)
+   local names, hash = { step_names.label(node) }, node.id
+   for _, part in ipairs(node.parts or {}) do names[#names + 1] = part.name end
+   for c in table.concat(names, " "):gmatch "." do hash = (hash * 257 + c:byte()) % NODES_MAX end
+   return hash * SITES_OF_NODE + (i or 0)
 end
+
+--- A site for values that only one call meets. C need not know it.
+---@return integer|table
+function M.lone_site() return {} end
 
 ---@param text string
 ---@param form integer
----@param site integer
+---@param site integer|table
 local function meet_time(text, form, site)
+   local differs = form == UNSORTED or time_forms[site] ~= nil
+      or type(site) == "number" and C.mill_doubt_differs("times at " .. site, form)
    time_forms[site] = form
-   if form ~= UNSORTED and not C.mill_doubt_differs("times at " .. site, form) then return end
+   if not differs then return end
    has_said_times = true
    doubts.say("compared times", TIMES:format(text, form == UNSORTED and "" or BESIDE))
 end
 
 --- Warn if a text is a time that does not sort among the others of its site.
 ---@param text string
----@param site integer
+---@param site integer|table
 function M.check_text(text, site)
    if has_said_times then return end
    local form = C.mill_time_form(text, #text)

@@ -53,30 +53,34 @@ end
 local has_doubted = false
 
 --- A script of the first edition may count on a dead letter for "n/a". A date is surely meant.
----@param text string
-local function doubt_text(text)
-   if text:byte(5) == DASH and text:byte(8) == DASH or editions.silences("compared_text") then
+---@param v string|table a text or a list
+local function doubt(v)
+   local is_text = type(v) == "string"
+   if is_text and v:byte(5) == DASH and v:byte(8) == DASH or editions.silences("compared_text") then
       return
    end
    has_doubted = true
-   doubts.say("compared text", ('min, max or top has got the text "%s". That is no longer a dead '
-      .. "letter: it comes after all numbers, and is a result where they are missing. If you mean "
-      .. 'numbers, filter out such records; if you mean text, require "tidemill.v2"')
-      :format(characters.shorten(text, SHOWN_BYTES)))
+   local shown = is_text and ('the text "%s"'):format(characters.shorten(v --[[@as string]],
+      SHOWN_BYTES)) or "a list"
+   doubts.say("compared text", ("min, max or top has got %s. That is no longer a dead letter: it "
+      .. "comes after all numbers, and is a result where they are missing. If you mean numbers, "
+      .. 'filter out such records; if you mean %s, require "tidemill.v2"')
+      :format(shown, is_text and "text" or "lists"))
 end
 
 --- Write a string or a list into M.key. Raises an error for other values.
 ---@param v any
----@param site integer? of the aggregate (misorder.lua); without one, no times are doubted
+---@param site (integer|table)? of the aggregate (misorder.lua); without one, no times are doubted
 local function encode(v, site)
    if type(v) == "table" then
       if marshal.key(key, v) ~= 0 then refuse_table(v) end
+      if not has_doubted then doubt(v) end
       if site and type(v[1]) == "string" then check_text(v[1], site) end
       return
    end
    if type(v) ~= "string" then refuse(v) end
    if C.mill_order_is_numeral(v, #v) then refuse_numeral(v) end
-   if not has_doubted then doubt_text(v) end
+   if not has_doubted then doubt(v) end
    if site then check_text(v, site) end
    C.mill_buffer_clear(key)
    C.mill_key_string(key, v, #v)
@@ -85,7 +89,7 @@ end
 
 --- Check a value of min or max that is not a Lua number.
 ---@param v any
----@param site integer?
+---@param site (integer|table)?
 ---@return any v
 function M.to_ordered(v, site)
    if numbers.is_exact(v) then return (results.to_number(v)) end

@@ -117,7 +117,7 @@ return {
          write = "Use `running()`, a window, `latest()` or `within`; or put `per_batch()` first.",
       },
       compared_text = {
-         of = "a string other than a date in `min`, `max` or `top`",
+         of = "a list, or a string other than a date, in `min`, `max` or `top`",
          v1 = "the job warns, because it was a dead letter before 0.5.0.",
          v2 = "the job does not warn.",
          write = "No change is needed.",
