@@ -16,7 +16,8 @@ local KEEPS_VALUES = "%s: when the table %s is edited, rows that have not change
    .. "values. Give mill.table `corrects = true` to correct them, or `corrects = false` to keep "
    .. "the value of the moment"
 local ASKS_ONCE = "%s: it asks the clock only once for each event, and %s keeps the answer. To "
-   .. "follow the clock, put latest() before it. If one answer is meant, compare with mill.now()"
+   .. "follow the clock, put latest() before it. If one answer is meant, use mill.now(), or "
+   .. 'mill.format_time(mill.now(), "%%F") for the day'
 local FINAL_ROWS = "%s: it cannot follow the clock, because %s. To ask the clock once for each "
    .. "version, put updates() before it. To follow it, keep the rows under a key of their own: "
    .. ":updates():map_to_pair(...):latest()"
@@ -54,7 +55,8 @@ end
 ---@param readers table
 ---@return table? keeper
 local function find_keeper(node, readers)
-   if node.stage then return node.changes and not node.windowed and node or nil end
+   if node.windowed and node.stage or node.judges_rows then return nil end
+   if node.stage and node.changes then return node end
    for _, reader in ipairs(readers[node]) do
       local keeper = not reader.node.reads_changes and find_keeper(reader.node, readers)
       if keeper then return keeper end

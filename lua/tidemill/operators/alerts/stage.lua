@@ -7,6 +7,7 @@ local empty_windows = require "tidemill.operators.alerts.empty_windows"
 local field_names = require "tidemill.api.field_names"
 local following = require "tidemill.operators.alerts.following"
 local groups = require "tidemill.api.stages.groups"
+local hidden_versions = require "tidemill.operators.alerts.hidden_versions"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
 local listed = require "tidemill.operators.alerts.listed"
@@ -25,7 +26,6 @@ local verdicts = require "tidemill.operators.alerts.verdicts"
 local C = abi.C
 local band, rshift, error = bit.band, bit.rshift, error
 
-local JUDGED_MS_MIN = 60000 -- versions that are closer may be in one batch of a job that keeps up
 local OPTIONS = rooms.options("Stream", "alert")
 
 --- The enums of alert_key.h.
@@ -156,19 +156,6 @@ local function follow_changes(stream, before, checked)
    })
 end
 
---- latest() gives a key's last version of each batch. Have it warn if, in a backlog, that hides a
---- problem that may have lasted long enough to fire.
----@param before table
----@param checked table the options
-local function watch_versions(before, checked)
-   local source = before.stage and before or before.last_stage
-   if not (checked.when and source and source.kind == "latest" and source.orders_by_time) then
-      return
-   end
-   local hold = type(checked.hold) == "number" and not checked.since and checked.hold or 0
-   source.judged_ms = math.min(source.judged_ms or math.huge, math.max(hold, JUDGED_MS_MIN))
-end
-
 --- A node as an alert sees it. In the first edition, the rows of running() have no time for it.
 ---@param node table
 ---@return table
@@ -210,7 +197,7 @@ local function alert(stream, given)
    if before.event then
       empty_windows.follow(before, checked)
       check_times(before, checked)
-      watch_versions(before, checked)
+      hidden_versions.watch(stream.node, checked)
    end
    checked.forget_after = options.finite(checked.forget_after)
    checked.max_outage = check_outage(checked, before)
