@@ -148,8 +148,10 @@ char *state_report_remark(const struct job *job, uint32_t stage)
     bool is_tried = c->outcome == STATE_TRIED;
     bool has_memory = state_memory_of(&job->graph->stages[stage]) != MEMORY_NONE;
     if (c->outcome <= STATE_TRIED && c->lineage.rules != NULL && has_memory) {
-        return text_format("a rule has changed, and applies from now on: %s%s%s", c->lineage.rules,
-                           is_tried ? "; " : "", is_tried ? tried : "");
+        const char *caveat = settings_text(&job->graph->stages[stage].settings, "rule_caveat");
+        return text_format("a rule has changed, and applies from now on: %s%s%s%s%s",
+                           c->lineage.rules, is_tried ? "; " : "", is_tried ? tried : "",
+                           caveat != NULL ? ". " : "", caveat != NULL ? caveat : "");
     }
     return is_tried ? memory_text(tried) : NULL;
 }

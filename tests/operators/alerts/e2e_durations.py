@@ -154,3 +154,21 @@ def test_an_imported_key_wakes_and_a_deleted_one_does_not(place):
     last = job.advance(10)["batch"]
     check_equal(jobs.lines_out(place), [b'"a"'], "the keys that fire")
     check_equal(job.advance(10)["batch"], last + 1, "the last batch, as idle ones are not stored")
+
+
+@pytest.mark.parametrize("rows, is_said", [('running { ttl = "1d" }', True), ("running()", False)])
+def test_a_reload_says_if_healthy_rows_do_not_get_the_new_rule(place, rows, is_said):
+    script = """local mill = require "tidemill.v2"
+        local job = mill.job("job")
+        job:file_stream("in", {format = "json"}):key_by("k"):%s:max("due")
+           :alert { when = due -> %s }:map("key"):to_files("out")
+        return job"""
+    place.write("job.lua", script % (rows, "due < 0"))
+    place.write("in/a.json", json.dumps({"k": "a", "due": T0 + 9000}) + "\n")
+    job = stepping.start(place, "job.lua")
+    job.advance()
+    place.write("job.lua", script % (rows, "mill.passed(due)"))
+    report = place.run("reload", "job.lua").exits(0).out.decode()
+    job.advance(12)
+    check_equal(jobs.lines_out(place), [] if is_said else [b'"a"'], "the keys that fire")
+    check_equal("Keys that are healthy now" in report, is_said, f"the caveat in {report}")

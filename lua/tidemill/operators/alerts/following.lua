@@ -14,6 +14,8 @@ local KEEPS_WELL = "alert: when the table %s is edited, healthy rows are not jud
    .. "mill.table `corrects = true` to judge them, or `corrects = false` to keep the verdicts"
 local IN_V2 = "alert: in v2, the table %s changes no key while it is empty, and an edit also "
    .. "applies to healthy changing rows. Give mill.table `may_be_empty = true` if it may be empty"
+local NOT_REPEATED = "Keys that are healthy now may follow the clock and the tables only from "
+   .. "their next record on"
 
 --- Whether a healthy key needs a state, since an edited table may make its changing row bad.
 ---@param node table
@@ -32,18 +34,36 @@ local function keeps_well(node)
    return is_kept
 end
 
---- Whether a changed `when` must get all current rows again: it follows the clock or a table, and
---- a healthy key may have no state. A repeated row would restart `forget_after`.
+--- Whether `when` follows the clock or a table, and a healthy key may have no state.
 ---@param checked table the alert's options
 ---@param before table the node of its changing rows
 ---@return boolean?
-function M.needs_rows(checked, before)
-   if checked.silent_after or checked.forget_after or before.windowed then return false end
+local function may_miss_rows(checked, before)
+   if checked.silent_after or before.windowed then return false end
    local moment = moments.of { checked.when }
    for _, t in ipairs(moment.tables) do
       if tables.corrects(t, before.job) then return true end
    end
    return moment.awaits
+end
+
+--- Whether a changed `when` must get all current rows again. A repeated row would restart
+--- `forget_after`.
+---@param checked table the alert's options
+---@param before table the node of its changing rows
+---@return boolean?
+function M.needs_rows(checked, before)
+   return not checked.forget_after and may_miss_rows(checked, before)
+end
+
+--- Have a reload that changes `when` repeat the rows, or else say that it does not.
+---@param node table
+local function plan_repeats(node)
+   if node.shown and M.needs_rows(node.alert, node.shown) then
+      node.shown.repeats_for = node.fn
+   elseif node.changes_before and may_miss_rows(node.alert, node.input) then
+      node.rule_caveat = NOT_REPEATED
+   end
 end
 
 --- The tables whose edits have the keys judged again.
@@ -81,7 +101,7 @@ function M.review(node)
       corrects = corrects or tables.corrects(t, node.job)
    end
    node.may_wake, node.keeps_well = moment.may_await, keeps_well(node)
-   if node.shown and M.needs_rows(node.alert, node.shown) then node.shown.repeats_for = node.fn end
+   plan_repeats(node)
    node.follows_tables = corrects and follow(edited) or nil
    -- In the first edition, `when` follows all tables, whatever the analysis has found.
    local follows_all = node.fn and not moment.tables[1]

@@ -303,7 +303,7 @@ return {
             may_begin_late = true, max_outage_ms = given.max_outage,
             awaits_snapshots = node.awaits_snapshots, may_wake = node.may_wake,
             keeps_well = node.keeps_well, reads_tables = node.reads_tables,
-            follows_tables = node.follows_tables,
+            follows_tables = node.follows_tables, rule_caveat = node.rule_caveat,
             may_get_nothing = given.keys and node.event
                and empty_windows.may_give_nothing(node.input, {}) or nil,
          })),
