@@ -53,19 +53,16 @@ end
 local has_doubted = false
 
 --- A script of the first edition may count on a dead letter for "n/a". A date is surely meant.
----@param v string|table a text or a list
-local function doubt(v)
-   local is_text = type(v) == "string"
-   if is_text and v:byte(5) == DASH and v:byte(8) == DASH or editions.silences("compared_text") then
-      return
-   end
+---@param text string? nil for a list
+local function doubt(text)
+   local is_date = text and text:byte(5) == DASH and text:byte(8) == DASH
+   if is_date or editions.silences("compared_text") then return end
    has_doubted = true
-   local shown = is_text and ('the text "%s"'):format(characters.shorten(v --[[@as string]],
-      SHOWN_BYTES)) or "a list"
+   local shown = text and ('the text "%s"'):format(characters.shorten(text, SHOWN_BYTES))
    doubts.say("compared text", ("min, max or top has got %s. That is no longer a dead letter: it "
       .. "comes after all numbers, and is a result where they are missing. If you mean numbers, "
       .. 'filter out such records; if you mean %s, require "tidemill.v2"')
-      :format(shown, is_text and "text" or "lists"))
+      :format(shown or "a list", text and "text" or "lists"))
 end
 
 --- Write a string or a list into M.key. Raises an error for other values.
@@ -74,7 +71,7 @@ end
 local function encode(v, site)
    if type(v) == "table" then
       if marshal.key(key, v) ~= 0 then refuse_table(v) end
-      if not has_doubted then doubt(v) end
+      if not has_doubted then doubt(nil) end
       if site and type(v[1]) == "string" then check_text(v[1], site) end
       return
    end
