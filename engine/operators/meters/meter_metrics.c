@@ -2,8 +2,8 @@
 #include "observe/web/metrics.h"
 
 static const struct metric of_readings[] = {
-    {"tidemill_readings_gaps_total", "readings.gaps",
-     "Times that a key had no reading for longer than max_gap.", AS_IS},
+    {"tidemill_readings_gaps_total", "readings.gaps", "Gaps between readings longer than max_gap.",
+     AS_IS},
     {"tidemill_readings_resets_total", "readings.resets", "Counter decreases treated as resets.",
      AS_IS},
     {"tidemill_readings_roll_overs_total", "readings.roll_overs", "Roll-overs of counters.", AS_IS},

@@ -119,8 +119,7 @@ def test_stats_count_a_fall_to_0_only_if_it_was_a_reset(place) -> None:
     job = stepping.start(place, "job.lua")
     job.advance()
     said = place.run("stats", "job").exits(0).out.decode()
-    check("3 times without a reading for longer than max_gap, 1 reset, 0 roll-overs, 2 glitches" in said,
-          "{}", said)
+    check("3 gaps longer than max_gap, 1 reset, 0 roll-overs, 2 glitches" in said, "{}", said)
     job.stop()
 
 

@@ -89,7 +89,7 @@ def test_gaps_and_resets_are_said_and_counted(place) -> None:
     running = place.start("run", "--http", "127.0.0.1:0", "job.lua")
     wanted = {"gaps": 3, "resets": 2, "roll_overs": 1}
     wait_until(lambda: rows(place) == [("a", 0, 16)], "the row comes")
-    wait_until(lambda: b"3 times without a reading for longer than max_gap, 2 resets, 1 roll-over\n"
+    wait_until(lambda: b"3 gaps longer than max_gap, 2 resets, 1 roll-over\n"
                in place.run("stats", "job").exits(0).out, "stats has the counts")
     port = re.findall(r"127\.0\.0\.1:(\d+)", running.err())[0]
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))

@@ -8,6 +8,5 @@ it("only gaps, resets and roll-overs get a line", function()
       { operator = "a", readings = { gaps = 0, resets = 0, roll_overs = 0 } },
       { operator = "b", readings = { gaps = 1, resets = 0, roll_overs = 2 } },
    })
-   assert.same({ "b: 1 time without a reading for longer than max_gap, 0 resets, 2 roll-overs" },
-      lines)
+   assert.same({ "b: 1 gap longer than max_gap, 0 resets, 2 roll-overs" }, lines)
 end)

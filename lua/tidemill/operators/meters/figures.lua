@@ -2,8 +2,7 @@
 local M = {}
 
 local COUNTS = {
-   { "time without a reading for longer than max_gap",
-      "times without a reading for longer than max_gap", name = "gaps", is_always_shown = true },
+   { "gap longer than max_gap", "gaps longer than max_gap", name = "gaps", is_always_shown = true },
    { "reset", "resets", name = "resets", is_always_shown = true },
    { "roll-over", "roll-overs", name = "roll_overs", is_always_shown = true },
    { "glitch", "glitches", name = "glitches" },
