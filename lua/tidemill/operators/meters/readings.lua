@@ -105,6 +105,15 @@ end
 local function takes_late(series) return series.gap_ms == 0 end
 
 ---@param node table
+---@return boolean
+local function any_takes_late(node)
+   for _, series in ipairs(node.series) do
+      if takes_late(series) then return true end
+   end
+   return false
+end
+
+---@param node table
 ---@param is_late boolean?
 ---@return string code that shuffles x1, x2 and so on, and sets `failure`
 local function write_code(node, is_late)
@@ -190,7 +199,7 @@ local function make_put(linker, node, stage)
          numbers, arithmetic.unread, results.say_unread, check_state)
    end
    return { put = compile(node.others[1] and 1 or 0, read, write_code(node)),
-      put_late = compile(0, read_late, write_code(node, true)) }
+      put_late = any_takes_late(node) and compile(0, read_late, write_code(node, true)) }
 end
 
 ---@param w table
@@ -199,9 +208,8 @@ end
 function M.gather(w, node, stage)
    local function make(linker) return make_put(linker, node, stage) end
    local watermark = w:table(stage, "pointer") .. ".needed_ms"
-   local late, has_held = ("%s < %s"):format(w.time, watermark), false
-   for _, series in ipairs(node.series) do has_held = has_held or takes_late(series) end
-   if has_held then -- a record for which this fails is late all the same, and no dead letter
+   local late = ("%s < %s"):format(w.time, watermark)
+   if any_takes_late(node) then -- if this fails, the record is still late, and not a dead letter
       w:add("if %s then %s(%s, %s, %s, %s, %s, %s) end", late, w:constant("try_late", pcall),
          w:made("late_readings" .. node.id, node, make, "put_late"), w.key, w.value, watermark,
          w.origin, w.time)
@@ -230,7 +238,7 @@ local function describe_series(settings, series, i)
    end
    for name, text in pairs(series_rules.warnings(series)) do settings[name .. i] = text end
    settings["doubts_leaps" .. i] = series.doubts_leaps and 1 or nil
-   settings.has_held_series = settings.has_held_series or series.gap_ms == 0 or nil
+   settings.has_held_series = settings.has_held_series or takes_late(series) or nil
    -- A key's last reading may be of any age, so a rebuild reads all of the past that is kept.
    settings.may_begin_late = settings.may_begin_late or series.forget_ms > series.gap_ms
       or series.doubts_leaps or nil
