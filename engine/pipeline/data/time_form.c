@@ -3,26 +3,18 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "pipeline/data/time/date_fields.h"
+
 #define DATE_BYTES      10
 #define MINUTE_BYTES    16 /* of 2024-05-01T12:00 */
 #define TEXT_BYTES_MIN  8
 #define TEXT_BYTES_MAX  48
 #define HASH_MULTIPLIER 31u
 
-static bool is_digit(char c)
-{
-    return c >= '0' && c <= '9';
-}
-
-static bool is_letter(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 static size_t count_digits(const char *text, size_t size)
 {
     size_t count = 0;
-    while (count < size && is_digit(text[count])) {
+    while (count < size && date_is_digit(text[count])) {
         count++;
     }
     return count;
@@ -32,7 +24,7 @@ static size_t count_digits(const char *text, size_t size)
 static size_t measure_name(const char *names, const char *text, size_t size)
 {
     size_t count = 0;
-    while (count < size && is_letter(text[count])) {
+    while (count < size && date_is_letter(text[count])) {
         count++;
     }
     for (; count >= 3 && *names != '\0'; names += 3) {
@@ -88,7 +80,7 @@ static bool begins_as(const char *pattern, const char *text, size_t size)
 
 static bool is_unsorted(const char *text, size_t size)
 {
-    if (is_digit(text[0])) {
+    if (date_is_digit(text[0])) {
         return begins_as("#_M_Y", text, size) || begins_as("#_#_Y", text, size);
     }
     if (text[3] != ' ' && text[3] != ',') { /* most words end here */
@@ -98,7 +90,7 @@ static bool is_unsorted(const char *text, size_t size)
            begins_as("W_#_M_Y", text, size) || begins_as("W_M_#_#:#", text, size);
 }
 
-/* Whether the rest of an ISO time is nothing, Z, an offset, or a name such as CET. */
+/* Whether the text after an ISO time is empty, Z, an offset, or a name such as CET. */
 static bool is_zone(const char *text, size_t size)
 {
     size_t at = size > 1 && text[0] == ' ';
@@ -106,7 +98,7 @@ static bool is_zone(const char *text, size_t size)
         return true;
     }
     if (text[at] == '+' || text[at] == '-') {
-        return is_digit(text[size - 1]) && size <= sizeof " +00:00 +0000";
+        return date_is_digit(text[size - 1]) && size <= sizeof " +00:00 +0000";
     }
     return at == 1 && size <= sizeof "CEST" && (text[size - 1] == 'T' || text[size - 1] == 'C');
 }
@@ -115,14 +107,14 @@ static bool is_zone(const char *text, size_t size)
 static uint32_t form_of_iso(const char *text, size_t size)
 {
     size_t at = MINUTE_BYTES;
-    while (at < size && (is_digit(text[at]) || text[at] == ':' || text[at] == '.')) {
+    while (at < size && (date_is_digit(text[at]) || text[at] == ':' || text[at] == '.')) {
         at++;
     }
     if (!is_zone(text + at, size - at)) {
         return TIME_FORM_NONE;
     }
     uint32_t form = (uint8_t)text[DATE_BYTES];
-    form = form * HASH_MULTIPLIER + (at < size && is_letter(text[at]) ? (uint32_t)at : 0);
+    form = form * HASH_MULTIPLIER + (at < size && date_is_letter(text[at]) ? (uint32_t)at : 0);
     for (; at < size; at++) {
         form = (form * HASH_MULTIPLIER + (uint8_t)text[at]) & (UINT32_MAX >> 8);
     }

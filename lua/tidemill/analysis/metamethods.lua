@@ -1,14 +1,14 @@
 --- The metamethods that the analysis does not follow, and what a call may reach through them.
 local bytecode = require "tidemill.analysis.bytecode"
+local collections = require "tidemill.values.collections"
 local library = require "tidemill.analysis.library"
-local set_of = require("tidemill.values.collections").set_of
 
 local M = {}
 
 local TABLES_MAX = 10000 -- that are searched; the nearest come first
 
-M.UNFOLLOWED = set_of "__newindex __add __sub __mul __div __mod __pow __unm __concat __len \z
-   __eq __lt __le __tostring __pairs __ipairs __gc"
+M.UNFOLLOWED = collections.set_of "__newindex __add __sub __mul __div __mod __pow __unm \z
+   __concat __len __eq __lt __le __tostring __pairs __ipairs __gc"
 
 --- Whether a table has such a metamethod of the script, or a function sets one.
 ---@param value any
@@ -47,21 +47,14 @@ local function held_by(loaded)
    return list
 end
 
---- Add the side table from which a table inherits, or would as a metatable let others inherit.
----@param found any[]
----@param t table
-local function add_inherited(found, t)
-   local waiting, seen = { t }, { [t] = true }
-   local function add(value)
-      if library.side_table_in(value) then found[#found + 1] = value end
-      if type(value) == "table" and not seen[value] then
-         waiting[#waiting + 1], seen[value] = value, true
-      end
-   end
-   for _, one in ipairs(waiting) do
-      add(debug.getmetatable(one))
-      add(rawget(one, "__index"))
-   end
+--- A table's metatable and its own __index, through which a side table may be inherited.
+---@param t any
+---@return any[]
+local function parents_of(t)
+   if type(t) ~= "table" then return {} end
+   local list = { debug.getmetatable(t) }
+   list[#list + 1] = rawget(t, "__index")
+   return list
 end
 
 --- Sort the functions of the script and the side tables in a table by their names. An object with
@@ -81,8 +74,8 @@ local function add_members(named, found, t)
    end
 end
 
---- What a call may use unseen: the metamethods in the tables that it loads, the members of those
---- tables that they name, and the side tables behind an __index.
+--- Find what a call may use through the tables that it loads. These are their metamethods, each
+--- member that a metamethod names, and each side table that is an __index.
 ---@param loaded table<table, true>
 ---@return any[] found functions of the script, and side tables
 function M.hidden_in(loaded)
@@ -96,7 +89,11 @@ function M.hidden_in(loaded)
          if type(ins.constant) == "string" then take(ins.constant) end
       end
    end
-   for t in pairs(loaded) do add_inherited(found, t) end
+   for t in pairs(loaded) do
+      for _, parent in ipairs((collections.reached(parents_of(t), parents_of))) do
+         found[#found + 1] = library.side_table_in(parent)
+      end
+   end
    for _, t in ipairs(held_by(loaded)) do add_members(named, found, t) end
    for name in pairs(M.UNFOLLOWED) do take(name) end
    for _, value in ipairs(found) do

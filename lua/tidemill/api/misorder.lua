@@ -21,7 +21,7 @@ local M = {}
 local NO_TIME, UNSORTED = 0, 1 -- engine/pipeline/data/time_form.h
 local INTEGER, DECIMAL = 1, 2
 local SITES_OF_NODE = 64 -- more than LIMIT_AGGREGATES_MAX
-local NODES_MAX = 16777213 -- a prime that keeps sites below 2^31
+local NODES_MAX = 2 ^ 24 -- keeps sites below 2^31
 
 local TIMES = 'min, max or top compares times as text, and "%s" does not sort by time%s. Compare '
    .. "what mill.time makes of them, as in max(e -> mill.time(e.time)); to get the text, write "
@@ -41,10 +41,10 @@ local has_said_times, has_said_large = false, false
 ---@param i integer? of the aggregate, if the node has several
 ---@return integer
 function M.site(node, i)
-   local names, hash = { step_names.label(node) }, node.id
+   local names = { node.id, step_names.label(node) }
    for _, part in ipairs(node.parts or {}) do names[#names + 1] = part.name end
-   for c in table.concat(names, " "):gmatch "." do hash = (hash * 257 + c:byte()) % NODES_MAX end
-   return hash * SITES_OF_NODE + (i or 0)
+   local text = table.concat(names, " ")
+   return C.mill_hash(text, #text) % NODES_MAX * SITES_OF_NODE + (i or 0)
 end
 
 --- A site for values that only one call meets. C need not know it.

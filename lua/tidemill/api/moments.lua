@@ -18,6 +18,7 @@ local M = {}
 ---@param value any
 local function add_table(moment, value)
    local planned = tables.planned_of(library.side_table_in(value))
+   if not planned then return end
    for _, known in ipairs(moment.tables) do
       if known == planned then return end
    end

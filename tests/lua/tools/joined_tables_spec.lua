@@ -1,4 +1,4 @@
--- Goal: only an edit of a table that leaves a join behind gets the remark.
+-- Goal: an edit gets the remark only if it changes a table and not its join.
 -- Method: answers that list fixed states.
 local joined_tables = require "tidemill.tools.joined_tables"
 
