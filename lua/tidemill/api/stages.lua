@@ -9,7 +9,8 @@
 ---                reads
 ---     gather     function(w, node, stage, input): writes what the loop does with a record that
 ---                comes to the stage by one of its inputs, from 0 (compile/writer.lua). Without it,
----                the engine gets all pairs by key
+---                the engine gets all pairs by key. A later step may add functions(w, node) to the
+---                node's list `watches`. They write first, and use neither key nor value
 ---     takes_bytes  function(node): whether `gather` does nothing with the key and the value but to
 ---                give them to values.key and values.pack (compile/bytes.lua); "keys": that holds
 ---                only of the key

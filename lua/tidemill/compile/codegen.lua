@@ -154,6 +154,7 @@ function terminal.stage(w, plan, ending)
    local node = plan.stages[ending.to].node
    if ending.node.nulls_from then w:skip_if(node, w.value .. " == nil") end
    w:arrive(node)
+   for _, write in ipairs(node.watches or {}) do write(w, node) end
    local gather = stages.of(node).gather or shuffle
    gather(w, node, ending.to, ending.input)
 end

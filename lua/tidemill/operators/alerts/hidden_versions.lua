@@ -4,12 +4,17 @@ local caller = require "tidemill.api.caller"
 local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
 local step_names = require "tidemill.api.step_names"
+local units = require "tidemill.api.units"
 
 local M = {}
 
 local JUDGED_MS_MIN = 60000 -- versions that are closer may be in one batch of a job that keeps up
 local ONLY_LAST = "alert: %s gives only a key's last value of each batch. To have each problem "
    .. "reported, also after downtime, give the alert the events, without running():last()"
+local BACKLOG = "%s has got records that are %s apart in one batch, and the alert at %s sees only "
+   .. "the rows at the end of a batch. It may miss a problem that began and ended in between. To "
+   .. 'have each reported, give the alert events: those of over { rows = "all" } in place of '
+   .. "running(), or of join_latest in place of a join"
 
 --- Whether a node's rows are not just those of its inputs, mapped, stamped or joined.
 ---@param node table
@@ -18,20 +23,83 @@ local function makes_rows(node)
    return node.window ~= nil or node.orders_by_time or not (node.changes or node.reads_changes)
 end
 
---- Have each latest() before an alert warn of versions that are far enough apart to have fired.
+--- Whether a node makes its rows of events, or of windows that the alert judges when they close.
+---@param node table
+---@return boolean
+local function is_first(node)
+   return node.windowed or node.orders_by_time or not (node.changes or node.reads_changes)
+      or node.window ~= nil and not node.reads_changes
+end
+
+--- The stages whose events reach an alert only as totals, or as joined rows.
+---@param before table the alert's input
+---@return table[]
+local function find_combined(before)
+   local nodes, found, combines = inputs.up_to(before, is_first), {}, false
+   for _, node in ipairs(nodes) do
+      if node.reads_changes and (node.window or inputs.of(node)[2]) then combines = true end
+   end
+   for _, node in ipairs(nodes) do
+      local is_total = node.window and node.window.is_endless and not node.reads_changes
+      if is_total and node.kind ~= "running_last" or combines and node.orders_by_time then
+         found[#found + 1] = node
+      end
+   end
+   return found
+end
+
+--- Make the entry of `watches` (api/stages.lua) that warns once, if the records that a worker gives
+--- to some stages in one batch are far apart in time.
+---@param line string of the alert
+---@param limit_ms number
+---@return fun(w: table, node: table)
+local function new_watch(line, limit_ms)
+   local batch_ms, first_ms, last_ms = nil, 0, 0
+   local function see(time_ms, now_ms, label)
+      if now_ms ~= batch_ms then batch_ms, first_ms, last_ms = now_ms, time_ms, time_ms end
+      first_ms, last_ms = math.min(first_ms, time_ms), math.max(last_ms, time_ms)
+      if last_ms - first_ms < limit_ms then return end
+      limit_ms = math.huge
+      doubts.say("backlog before " .. line,
+         BACKLOG:format(label, units.format_duration(last_ms - first_ms), line))
+   end
+   return function(w, node)
+      w:add("%s(%s, ctl.time_ms, %q)", w:constant(w:fresh("see"), see), w.time,
+         step_names.label(node))
+   end
+end
+
+--- Have the stages before an alert warn of a backlog, if it has no exact check for each key.
+---@param before table the alert's input
+---@param judged_ms number
+local function watch_backlogs(before, judged_ms)
+   local delay_ms = 0
+   for _, event in ipairs(before.event or before.row_time) do
+      delay_ms = math.max(delay_ms, event.options.max_delay)
+   end
+   local watch = new_watch(caller.line(), judged_ms + delay_ms)
+   for _, node in ipairs(find_combined(before)) do
+      node.watches = node.watches or {}
+      table.insert(node.watches, watch)
+   end
+end
+
+--- Have the stages before an alert warn of versions that are far enough apart to have fired.
 ---@param before table the alert's input, which has event time
 ---@param checked table the alert's options
 function M.watch(before, checked)
    if not checked.when then return end
    local hold = type(checked.hold) == "number" and not checked.since and checked.hold or 0
+   local judged_ms = math.max(hold, JUDGED_MS_MIN)
    for _, node in ipairs((inputs.up_to(before, makes_rows))) do
       if node.kind == "latest" and node.orders_by_time then
-         node.judged_ms = math.min(node.judged_ms or math.huge, math.max(hold, JUDGED_MS_MIN))
+         node.judged_ms = math.min(node.judged_ms or math.huge, judged_ms)
       elseif node.kind == "running_last" and not node.reads_changes then
          doubts.at_start({ job = node.job, line = caller.line() },
             ONLY_LAST:format(step_names.label(node)))
       end
    end
+   watch_backlogs(before, judged_ms)
 end
 
 return M
