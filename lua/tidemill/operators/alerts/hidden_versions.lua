@@ -14,7 +14,7 @@ local ONLY_LAST = "alert: %s gives only a key's last value of each batch. To hav
 local BACKLOG = "%s has got records that are %s apart in one batch, and the alert at %s sees only "
    .. "the rows at the end of a batch. It may miss a problem that began and ended in between. To "
    .. 'have each reported, give the alert events: those of over { rows = "all" } in place of '
-   .. "running(), or of join_latest in place of a join"
+   .. "running(), or the union of both sides in place of a join"
 
 --- Whether a node's rows are not just those of its inputs, mapped, stamped or joined.
 ---@param node table
@@ -31,13 +31,15 @@ local function is_first(node)
       or node.window ~= nil and not node.reads_changes
 end
 
---- The stages whose events reach an alert only as totals, or as joined rows.
+--- The stages whose events reach an alert only as totals, or as joined rows. Tables count only for
+--- an alert with a deadline. Any other asks about their present rows, and is right about those.
 ---@param before table the alert's input
+---@param has_deadline boolean
 ---@return table[]
-local function find_combined(before)
+local function find_combined(before, has_deadline)
    local nodes, found, combines = inputs.up_to(before, is_first), {}, false
    for _, node in ipairs(nodes) do
-      if node.reads_changes and (node.window or inputs.of(node)[2]) then combines = true end
+      if node.reads_changes and (node.window or inputs.of(node)[2]) then combines = has_deadline end
    end
    for _, node in ipairs(nodes) do
       local is_total = node.window and node.window.is_endless and not node.reads_changes
@@ -72,13 +74,14 @@ end
 --- Have the stages before an alert warn of a backlog, if it has no exact check for each key.
 ---@param before table the alert's input
 ---@param judged_ms number
-local function watch_backlogs(before, judged_ms)
+---@param has_deadline boolean
+local function watch_backlogs(before, judged_ms, has_deadline)
    local delay_ms = 0
    for _, event in ipairs(before.event or before.row_time) do
       delay_ms = math.max(delay_ms, event.options.max_delay)
    end
    local watch = new_watch(caller.line(), judged_ms + delay_ms)
-   for _, node in ipairs(find_combined(before)) do
+   for _, node in ipairs(find_combined(before, has_deadline)) do
       node.watches = node.watches or {}
       table.insert(node.watches, watch)
    end
@@ -99,7 +102,7 @@ function M.watch(before, checked)
             ONLY_LAST:format(step_names.label(node)))
       end
    end
-   watch_backlogs(before, judged_ms)
+   watch_backlogs(before, judged_ms, (checked.hold or checked.since) ~= nil)
 end
 
 return M
