@@ -11,13 +11,12 @@
 #include "base/memory.h"
 
 #define LOG_LINE_BYTES_MAX 4096
-/* How many lines, and how many topics, are remembered. Beyond that, lines may be repeated, and
- * warnings of new topics are dropped. */
-#define REPEATS_MAX 32
+#define LOG_TOPICS_MAX     256
 
+/* When it is full, lines may be repeated, and warnings of new topics are dropped. */
 struct memory_of_lines {
     uint32_t count;
-    uint64_t hashes[REPEATS_MAX];
+    uint64_t hashes[LOG_TOPICS_MAX];
 };
 
 /* The process has one log, as it has one standard error. */
@@ -96,7 +95,7 @@ static bool remember(struct memory_of_lines *known, const char *text)
             return true;
         }
     }
-    if (known->count < REPEATS_MAX) {
+    if (known->count < LOG_TOPICS_MAX) {
         known->hashes[known->count++] = hash;
     }
     return false;
@@ -140,12 +139,25 @@ void log_with(enum log_level level, const char *fields, const char *format, ...)
     give(level, line, fields);
 }
 
-/* @return whether the topic is new */
-static bool take_topic(const char *topic)
+/* @return how many topics there are with this one; 0: it is not new, or has no room */
+static uint32_t take_topic(const char *topic)
 {
     LOCKED(&log_state.lock);
-    bool is_full = log_state.topics.count == REPEATS_MAX;
-    return !remember(&log_state.topics, topic) && !is_full;
+    bool is_full = log_state.topics.count == LOG_TOPICS_MAX;
+    return remember(&log_state.topics, topic) || is_full ? 0 : log_state.topics.count;
+}
+
+static void log_once(enum log_level level, const char *topic, const char *line)
+{
+    uint32_t count = take_topic(topic);
+    if (count > 0) {
+        log_with(level, NULL, "%s", line);
+    }
+    if (count == LOG_TOPICS_MAX) {
+        log_warn("the job has given %d different warnings, and leaves out further ones until it is "
+                 "restarted",
+                 LOG_TOPICS_MAX);
+    }
 }
 
 void log_warn_once(const char *topic, const char *format, ...)
@@ -155,16 +167,12 @@ void log_warn_once(const char *topic, const char *format, ...)
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    if (take_topic(topic)) {
-        log_warn("%s", line);
-    }
+    log_once(LOG_WARN, topic, line);
 }
 
 void log_info_once(const char *topic, const char *line)
 {
-    if (take_topic(topic)) {
-        log_info("%s", line);
-    }
+    log_once(LOG_INFO, topic, line);
 }
 
 void log_forget_topics(void)

@@ -12,7 +12,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 
-#define DOUBTS_MAX     32                   /* as many as the log has topics */
+#define DOUBTS_MAX     256                  /* as many as the log has topics */
 #define SUSPICIONS_MAX 256                  /* then the oldest is forgotten */
 #define SLOW_MISSES    8                    /* a slow input is doubted after so many records... */
 #define SLOW_WAIT_US   (60LL * 1000 * 1000) /* ...and this time since the first */

@@ -88,12 +88,13 @@ static void a_topic_is_printed_once_and_not_too_many_are(void **state)
     log_warn_once("a", "%d", 2);
     assert_int_equal(m->count, 1);
     assert_string_equal(m->line, "1");
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 1000; i++) {
         char topic[16];
         snprintf(topic, sizeof topic, "%d", i);
         log_warn_once(topic, "x");
     }
-    assert_int_equal(m->count, 32);
+    assert_int_equal(m->count, 256 + 1);
+    assert_non_null(strstr(m->line, "256 different warnings, and leaves out further ones"));
 }
 
 static void without_a_sink_nothing_happens(void **state)
