@@ -327,10 +327,12 @@ local function lost_window(fit)
    for _, name in ipairs(fit.node.columns.key) do
       if shapes.IS_BOUND[name] and field_for(fit, name) == terms.NIL
          and not (fit.form == "object" and place_of(fit.key.keys, name)) then
-         return ("key has %q, but the rows have neither a window nor such a field. Steps such "
-            .. "as map and map_with_state drop the window: put it into the value before them, "
-            .. "with map_values")
-            :format(name)
+         local has_spare_part = fit.form == "list" and #fit.parts > #fit.names
+         return ("key has %q, but the rows have neither a window nor such a field. %s"):format(name,
+            has_spare_part and "That name is only for a window's bound: give the column for a "
+               .. "part of the pair's key another name"
+            or "Steps such as map and map_with_state drop the window: put it into the value "
+               .. "before them, with map_values")
       end
    end
 end

@@ -82,6 +82,7 @@ it("a bound in the key needs a window or a field", function()
    assert.matches("neither a window", after("map", "{ a = k, n = n }"))
    assert.matches("neither a window", after("map_to_pair", "k, n"))
    assert.is_nil(after("map", "{ a = k, window_start = w.start_ms }"))
+   assert.matches("part of the pair's key another name", after("map_to_pair", "{ k, n }, n"))
 end)
 
 for _, step in ipairs {
