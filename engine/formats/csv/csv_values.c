@@ -126,7 +126,7 @@ static uint32_t line_of(struct slice text, const char *at)
 /* Reads the first rows with their fields in the first header's order. */
 struct row_cursor {
     size_t at;
-    uint32_t count; /* of the fields of a later header; 0: there is none */
+    uint32_t count; /* of the fields of a later header; 0 before the first one */
     int16_t places[LIMIT_COLUMNS_MAX];
 };
 

@@ -29,7 +29,7 @@ struct point {
     uint64_t since; /* it also counts for blocks that start from here up to `offset` */
     uint64_t offset;
     uint64_t header; /* where it begins */
-    uint32_t size;   /* 0: there is none */
+    uint32_t size;   /* 0: only the first header is before it */
 };
 
 struct searched_file {

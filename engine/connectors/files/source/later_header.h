@@ -25,7 +25,8 @@ void later_headers_destroy(struct later_headers *h);
 /**
  * The last later header that begins before a block.
  * @param d     has got the file's beginning
- * @param line  out: without its line end; empty: there is none. Valid until the next call
+ * @param line  out: without its line end; empty if no such header exists. Valid until the
+ *              next call
  * @return 0, MILL_EIO, MILL_ESTOPPED. A file that became shorter is no error here, but one for the
  *         reader of the block
  */
