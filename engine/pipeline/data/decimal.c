@@ -49,8 +49,13 @@ bool decimal_is_faint(const struct mill_decimal *d)
 struct mill_decimal decimal_reduced_to(struct mill_decimal d, uint32_t scale_min)
 {
     int128 units = decimal_units(&d);
-    for (; d.scale > scale_min && units % 10 == 0; d.scale--) {
-        units /= 10;
+    /* An exact quotient ends in many zeros. 10^n can divide only what ends in n bits of 0. */
+    for (uint32_t zeros = 32; zeros > 0; zeros /= 2) {
+        uint64_t low_bits = (uint64_t)units & ((UINT64_C(1) << zeros) - 1);
+        if (d.scale >= scale_min + zeros && low_bits == 0 && units % decimal_power(zeros) == 0) {
+            units /= decimal_power(zeros);
+            d.scale -= zeros;
+        }
     }
     return decimal_make(units, d.scale);
 }
