@@ -23,19 +23,16 @@
 #include <inttypes.h>
 
 #include "base/check.h"
-#include "base/ffi.h"
 #include "base/hash.h"
 #include "base/min_max.h"
 #include "operators/changes/changes_form.h"
 #include "operators/changes/debezium/losses.h"
 #include "operators/changes/debezium/placeholders.h"
+#include "operators/changes/debezium/updates.h"
 #include "operators/changes/groups.h"
-#include "operators/changes/latest_rows.h"
+#include "operators/changes/latest_group.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/doubts.h"
-#include "pipeline/data/json/json_decimals.h"
-#include "pipeline/data/key.h"
-#include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 #include "pipeline/script/dead_letter.h"
 #include "pipeline/stage/changes/ledger.h"
@@ -43,17 +40,7 @@
 
 #define SAMPLE_GROUPS 12
 #define BYTES_MAX     (SIZE_MAX / 2)
-#define TABLES_MAX    256 /* of one key: each change rewrites all of its rows */
 #define TOO_MANY      "more than 256 tables have this key; add \"source.db\" or the like to key"
-
-/* A row of the group that runs. */
-struct kept_row {
-    struct slice stored;       /* empty: it is new */
-    struct change_version old; /* of `stored` */
-    struct buffer next;        /* empty: no record has replaced it */
-    struct change_version now; /* of `next`, or else `old` */
-    bool is_dropped;           /* a record without a table has replaced it */
-};
 
 struct latest {
     uint64_t ttl_ms;    /* 0: none */
@@ -64,19 +51,11 @@ struct latest {
     uint64_t sampled;
 
     bool reads_envelopes;
-    bool keeps_placeholders; /* those whose value is unknown */
-    bool has_said_unknown;
-    bool has_said_tables;
-    const char *doubt_of_null; /* topics, before a table's name; NULL: not wanted */
-    const char *doubt_of_marker;
-    uint64_t last_doubt;      /* the hash of the last topic with its table */
+    struct updates updates;
     uint64_t table;           /* the shard's note */
     struct buffer last_table; /* the name that it was last compared with */
 
-    struct kept_row *rows;
-    uint32_t row_count;
-    uint32_t made_count; /* of the rows that have a buffer */
-    uint32_t capacity;
+    struct latest_group kept;
 };
 
 static bool is_null(const struct change_version *v)
@@ -116,78 +95,7 @@ static bool replaces(const struct latest *l, const struct group *g, const struct
     return v->time_ms >= rank.time_ms;
 }
 
-/* --- the rows of a group --- */
-
-static struct kept_row *add_row(struct latest *l, struct slice stored)
-{
-    if (l->row_count == l->made_count) {
-        l->rows = memory_room(l->rows, l->made_count, &l->capacity, sizeof *l->rows);
-        buffer_init(&l->rows[l->made_count++].next, BYTES_MAX);
-    }
-    struct kept_row *row = &l->rows[l->row_count++];
-    buffer_clear(&row->next);
-    row->stored = stored;
-    row->is_dropped = false;
-    row->old = (struct change_version){.key = {"", 0}, .value = MSGPACK_NIL_VALUE};
-    return row;
-}
-
-static bool read_rows(struct latest *l, const struct group *g)
-{
-    struct latest_rows rows = latest_rows_of(g->stored);
-    struct slice stored = {"", 0};
-    l->row_count = 0;
-    while (latest_rows_next(&rows, &stored) || l->row_count == 0) {
-        struct kept_row *row = add_row(l, stored);
-        if (stored.size > 0 && !latest_row_read(stored, &row->old)) {
-            return false;
-        }
-        row->now = row->old;
-    }
-    return !rows.in.failed;
-}
-
-/* @return NULL: the key is in too many tables */
-static struct kept_row *find_row(struct latest *l, struct slice table)
-{
-    for (uint32_t i = 1; i < l->row_count; i++) {
-        if (slice_equal(l->rows[i].now.key, table)) {
-            return &l->rows[i];
-        }
-    }
-    struct slice first = l->rows->now.key;
-    if (table.size == 0 || first.size == 0 || slice_equal(first, table)) {
-        return l->rows;
-    }
-    if (l->row_count == TABLES_MAX) {
-        return NULL;
-    }
-    struct kept_row *row = add_row(l, (struct slice){"", 0});
-    row->now = row->old;
-    return row;
-}
-
-/* Write the rows that stay to g->next. */
-static void write_rows(struct latest *l, struct group *g)
-{
-    while (l->row_count > 1 && l->rows[l->row_count - 1].next.size == 0) {
-        l->row_count--;
-    }
-    if (l->row_count == 1) {
-        struct buffer empty = g->next;
-        g->next = l->rows->next;
-        l->rows->next = empty;
-        return;
-    }
-    (void)!bytes_add_u64(&g->next, LATEST_SEVERAL);
-    for (uint32_t i = 0; i < l->row_count; i++) {
-        if (i == 0 || l->rows[i].next.size > 0) {
-            change_add_string(&g->next, buffer_slice(&l->rows[i].next));
-        }
-    }
-}
-
-/* --- events of Debezium --- */
+/* --- when the stored rows are needed --- */
 
 static void note_table(struct latest *l, struct slice table)
 {
@@ -208,108 +116,7 @@ static int look_up(struct latest *l, struct group *g, struct error *e)
         return 0;
     }
     int rc = group_look_up(g, e);
-    struct kept_row taken = *l->rows;
-    buffer_init(&l->rows->next, BYTES_MAX);
-    rc = rc != 0 || read_rows(l, g) ? rc : row_set_damaged(e);
-    struct kept_row *row = rc == 0 && taken.next.size > 0 ? find_row(l, taken.now.key) : NULL;
-    if (row == NULL) {
-        buffer_deinit(&taken.next);
-        return rc;
-    }
-    buffer_deinit(&row->next);
-    row->next = taken.next;
-    row->now = taken.now;
-    return 0;
-}
-
-/* @param into  gets the JSON of a value that is not a record. @return empty: it is no object */
-static struct slice json_of(struct slice value, struct buffer *into)
-{
-    struct slice text = msgpack_record(value);
-    if (text.data == NULL && json_add_with_marks(value, into) == 0) {
-        text = buffer_slice(into);
-    }
-    return text.data != NULL && slice_starts_with(text, "{") ? text : (struct slice){"", 0};
-}
-
-/* Append a value with those of the old one in place of its placeholders. */
-static void add_filled(struct latest *l, const struct group *g, struct slice value,
-                       struct slice old, struct buffer *into)
-{
-    OWNED_BUFFER new_json = {.max = BYTES_MAX};
-    OWNED_BUFFER old_json = {.max = BYTES_MAX};
-    OWNED_BUFFER filled = {.max = BYTES_MAX};
-    struct slice text = json_of(value, &new_json);
-    struct slice unknown =
-        placeholders_fill(text, json_of(old, &old_json), l->keeps_placeholders, &filled);
-    if (slice_equal(text, buffer_slice(&filled))) {
-        (void)!buffer_append(into, value.data, value.size);
-    } else {
-        mill_pack_record(into, filled.data, filled.size);
-    }
-    if (unknown.size == 0 || l->has_said_unknown) {
-        return;
-    }
-    l->has_said_unknown = true;
-    const char *label = dead_letter_label(g->c->h, g->c->stage->operator_id);
-    OWNED char *key = stage_key_text(g->key);
-    OWNED char *topic = text_format("placeholder of %s", label);
-    doubts_note(topic,
-                "%s: the column %.*s of the key %.*s has Debezium's placeholder for an unchanged "
-                "value, and the job has no earlier value, as after a change of the key. So %s. "
-                "Give the table REPLICA IDENTITY FULL, and update the row",
-                label, (int)min_u64(unknown.size, STAGE_KEY_SHOWN), unknown.data, STAGE_KEY_SHOWN,
-                key, l->keeps_placeholders ? "the placeholder stays" : "the column is null");
-}
-
-static void warn_of_losses(struct latest *l, const struct group *g, const struct change_version *v,
-                           struct slice old)
-{
-    OWNED_BUFFER new_json = {.max = BYTES_MAX};
-    OWNED_BUFFER old_json = {.max = BYTES_MAX};
-    struct losses found = losses_find(json_of(v->value, &new_json), json_of(old, &old_json));
-    bool is_to_null = found.to_null.value.size > 0 && l->doubt_of_null != NULL;
-    struct loss loss = is_to_null ? found.to_null : found.to_marker;
-    const char *doubt = is_to_null ? l->doubt_of_null : l->doubt_of_marker;
-    uint64_t hash = hash_bytes_seeded(v->key.data, v->key.size, is_to_null);
-    if (loss.value.size == 0 || doubt == NULL || hash == l->last_doubt) {
-        return;
-    }
-    l->last_doubt = hash;
-    struct reader in = reader_of(v->key);
-    struct key_element table = {.type = KEY_IS_END};
-    bool has_table = v->key.size > 0 && key_read(&in, false, &table) && table.type == KEY_IS_STRING;
-    struct slice name = has_table ? table.string : slice_of("");
-    OWNED char *topic = text_format("%s %.*s", doubt, (int)name.size, name.data);
-    OWNED char *key = stage_key_text(g->key);
-    OWNED char *text = text_format(
-        "%s: an update has replaced the large value of the column %.*s of the key %.*s with %.*s. "
-        "%s",
-        dead_letter_label(g->c->h, g->c->stage->operator_id),
-        (int)min_u64(loss.column.size, STAGE_KEY_SHOWN), loss.column.data, STAGE_KEY_SHOWN, key,
-        (int)loss.value.size, loss.value.data,
-        is_to_null ? "For most types of lists, Debezium also sends null if the value is unchanged. "
-                     "Give the table REPLICA IDENTITY FULL, and update the row"
-                   : "If that is the connector's unavailable.value.placeholder, write it in the "
-                     "option placeholder, and update the row");
-    mill_doubt(topic, text);
-}
-
-static void warn_of_tables(struct latest *l, const struct group *g, struct slice one,
-                           struct slice other)
-{
-    l->has_said_tables = true;
-    const char *label = dead_letter_label(g->c->h, g->c->stage->operator_id);
-    OWNED char *key = stage_key_text(g->key);
-    OWNED char *first = stage_key_text(one);
-    OWNED char *second = stage_key_text(other);
-    OWNED char *topic = text_format("tables of %s", label);
-    doubts_note(topic,
-                "%s: the tables %.*s and %.*s both have the key %.*s. Both rows are kept, but a "
-                "join or an output with that key cannot tell them apart. Choose one with the "
-                "option table, or add \"source.db\", \"source.table\" or the like to key. If a "
-                "table was renamed, write one_table = true",
-                label, STAGE_KEY_SHOWN, first, STAGE_KEY_SHOWN, second, STAGE_KEY_SHOWN, key);
+    return rc != 0 || latest_group_read_late(&l->kept, g->stored) ? rc : row_set_damaged(e);
 }
 
 /* --- records --- */
@@ -323,11 +130,11 @@ static void keep(struct latest *l, struct group *g, struct kept_row *row,
     OWNED_BUFFER filled = {.max = BYTES_MAX};
     if (has_placeholders) {
         (void)!buffer_append(&filled, version.data, version.size - v->value.size);
-        add_filled(l, g, v->value, row->now.value, &filled);
+        updates_add_filled(&l->updates, g, v->value, row->now.value, &filled);
         version = buffer_slice(&filled);
     }
     if (row->now.value.size >= LOSS_ROW_BYTES_MIN && l->reads_envelopes) {
-        warn_of_losses(l, g, v, row->now.value);
+        updates_warn_of_losses(&l->updates, g, v, row->now.value);
     }
     buffer_clear(&row->next);
     (void)!bytes_add_u64(&row->next, l->ttl_ms > 0 ? seen_ms : 0);
@@ -355,7 +162,7 @@ static int take_record(struct latest *l, struct group *g, const struct change_ve
         l->table = LATEST_NEEDS_LOOKUPS;
     }
     int rc = has_placeholders || l->table == LATEST_NEEDS_LOOKUPS ? look_up(l, g, e) : 0;
-    struct kept_row *row = rc == 0 ? find_row(l, v->key) : NULL;
+    struct kept_row *row = rc == 0 ? latest_group_find(&l->kept, v->key) : NULL;
     if (row == NULL) {
         return rc != 0 ? rc : dead_letter_of_key(g->c->h, g->c->task->stage, g->key, TOO_MANY, e);
     }
@@ -368,8 +175,8 @@ static int take_record(struct latest *l, struct group *g, const struct change_ve
         return 0;
     }
     keep(l, g, row, v, has_placeholders);
-    for (uint32_t i = 1; v->key.size == 0 && i < l->row_count; i++) {
-        l->rows[i].is_dropped = true;
+    for (uint32_t i = 1; v->key.size == 0 && i < l->kept.count; i++) {
+        l->kept.rows[i].is_dropped = true;
     }
     row->is_dropped = false;
     return 0;
@@ -461,7 +268,7 @@ static int finish_row(struct latest *l, struct group *g, struct kept_row *row, s
     } else if (!g->is_unread) {
         sample(l, g, row);
     }
-    struct slice id = row == l->rows ? (struct slice){"", 0} : v->key;
+    struct slice id = row == l->kept.rows ? (struct slice){"", 0} : v->key;
     bool is_kept = !row->is_dropped && stays(l, g, row);
     if (!is_kept || is_null(v)) {
         row->next.size = is_kept ? row->next.size : 0;
@@ -485,19 +292,20 @@ static int finish_row(struct latest *l, struct group *g, struct kept_row *row, s
 static int run_group(void *context, struct group *g, struct error *e)
 {
     struct latest *l = context;
-    int rc = read_rows(l, g) ? take_records(l, g, e) : row_set_damaged(e);
+    int rc = latest_group_read(&l->kept, g->stored) ? take_records(l, g, e) : row_set_damaged(e);
     const struct kept_row *shown = NULL;
-    for (struct kept_row *row = l->rows; rc == 0 && row < l->rows + l->row_count; row++) {
+    for (struct kept_row *row = l->kept.rows; rc == 0 && row < l->kept.rows + l->kept.count;
+         row++) {
         rc = finish_row(l, g, row, e);
         if (row->next.size == 0 || is_null(&row->now)) {
             continue;
         }
-        if (shown != NULL && !l->has_said_tables) {
-            warn_of_tables(l, g, shown->now.key, row->now.key);
+        if (shown != NULL) {
+            updates_warn_of_tables(&l->updates, g, shown->now.key, row->now.key);
         }
         shown = row;
     }
-    write_rows(l, g);
+    latest_group_write(&l->kept, &g->next);
     return rc;
 }
 
@@ -509,9 +317,7 @@ static int run(struct stage_chunk *c, struct error *e)
                        .is_by_time = settings_flag(s, "is_by_time"),
                        .skips_repeats = settings_flag(s, "skips_repeats"),
                        .reads_envelopes = settings_flag(s, "reads_envelopes"),
-                       .keeps_placeholders = settings_flag(s, "keeps_placeholders"),
-                       .doubt_of_null = settings_text(s, "doubt_of_null"),
-                       .doubt_of_marker = settings_text(s, "doubt_of_marker"),
+                       .updates = updates_of(s),
                        .last_table = {.max = BYTES_MAX}};
     l.may_overwrite = settings_flag(s, "has_no_times") && !c->gives_all &&
                       (!l.skips_repeats ||
@@ -527,10 +333,7 @@ static int run(struct stage_chunk *c, struct error *e)
     if (l.table != stored_table) {
         state_note_write(STATE_OF(c->task), LATEST_TABLE_NOTE, &l.table);
     }
-    for (uint32_t i = 0; i < l.made_count; i++) {
-        buffer_deinit(&l.rows[i].next);
-    }
-    memory_free(l.rows);
+    latest_group_deinit(&l.kept);
     buffer_deinit(&l.last_table);
     return rc;
 }
