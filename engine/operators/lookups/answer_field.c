@@ -11,6 +11,17 @@
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_short.h"
 
+bool answer_field_next_typed(const char **names, struct slice *name)
+{
+    const char *end = *names == NULL ? NULL : strchr(*names, '\n');
+    if (end == NULL) {
+        return false;
+    }
+    *name = (struct slice){*names, (size_t)(end - *names)};
+    *names = end + 1;
+    return true;
+}
+
 void answer_field_init(struct answer_field *f, const char *name, const char *decimals)
 {
     *f = (struct answer_field){.typed.max = SIZE_MAX};
@@ -19,12 +30,10 @@ void answer_field_init(struct answer_field *f, const char *name, const char *dec
     buffer_init(&f->result, SIZE_MAX);
     buffer_init(&f->scratch, 2 * (size_t)LIMIT_RECORD_BYTES_MAX);
     mill_json_string(&f->quoted, f->name.data, f->name.size);
-    uint32_t capacity = 0;
-    for (const char *end = NULL; decimals != NULL && (end = strchr(decimals, '\n')) != NULL;
-         decimals = end + 1) {
+    struct slice typed;
+    for (uint32_t capacity = 0; answer_field_next_typed(&decimals, &typed);) {
         f->decimals = memory_room(f->decimals, f->decimal_count, &capacity, sizeof *f->decimals);
-        f->decimals[f->decimal_count++] =
-            (struct field){.name = {decimals, (size_t)(end - decimals)}, .type = FIELD_DECIMAL};
+        f->decimals[f->decimal_count++] = (struct field){.name = typed, .type = FIELD_DECIMAL};
     }
 }
 

@@ -19,7 +19,13 @@ struct answer_field {
     struct buffer typed; /**< an answer with these fields as decimals */
 };
 
-/** @param decimals  borrowed: names, each with a line end; or NULL */
+/**
+ * Take the next name of the setting `decimals`, in which each has a line end.
+ * @param names  moves on; may point to NULL. @param name  out: borrows it
+ */
+bool answer_field_next_typed(const char **names, struct slice *name);
+
+/** @param decimals  that setting, borrowed; or NULL */
 void answer_field_init(struct answer_field *f, const char *name, const char *decimals);
 void answer_field_deinit(struct answer_field *f);
 

@@ -12,6 +12,7 @@
 #include "base/min_max.h"
 #include "base/text.h"
 #include "base/wait_clock.h"
+#include "operators/lookups/answer_field.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/stage/recorded_answers.h"
 
@@ -75,13 +76,10 @@ static int check_server(struct asking *a, struct error *e)
                : error_set(e, rc, "%s: %s", a->options.label, found.message);
 }
 
-/* @param names  each with a line end; or NULL */
 static void expect_typed(struct asking *a, const char *names)
 {
     a->typed = (struct unseen_names){.label = a->options.label, .holder = "answer"};
-    for (const char *end = NULL; names != NULL && (end = strchr(names, '\n')) != NULL;
-         names = end + 1) {
-        struct slice name = {names, (size_t)(end - names)};
+    for (struct slice name; answer_field_next_typed(&names, &name);) {
         unseen_names_add(&a->typed, "types", arena_slice(&a->arena, name));
     }
 }
