@@ -18,6 +18,7 @@ struct table_schema;
 struct unfilled_columns {
     bool is_over;       /**< all columns were filled, or the warning was given */
     bool keeps_missing; /**< a null would clear a stored value, so it is not advised */
+    bool has_all_units; /**< each column of the option units is known to exist */
     uint64_t row_count;
     bool is_filled[LIMIT_TABLE_COLUMNS_MAX]; /**< by the column's place in the script */
 };

@@ -48,9 +48,11 @@ void column_notes_report(const struct columns *c, const char *label)
     }
 }
 
-/* With `create`, the option units may name a column that the table does not have yet. */
-static void doubt_units(const struct columns *c, uint64_t row_count, const char *label)
+/* With `create`, the option units may name a column that the table does not have yet.
+ * @return whether no column is in doubt any more */
+static bool doubt_units(const struct columns *c, uint64_t row_count, const char *label)
 {
+    bool has_all = true;
     for (const struct column *column = c->items; column < c->items + c->count; column++) {
         if (column->unit_ns == 0 || column->is_declared) {
             continue;
@@ -62,14 +64,16 @@ static void doubt_units(const struct columns *c, uint64_t row_count, const char 
             mill_doubt_found(text);
         } else {
             mill_doubt_missed(text, text, (uint32_t)min_u64(row_count, DOUBTS_MISSES_MAX));
+            has_all = false;
         }
     }
+    return has_all;
 }
 
 void column_notes_unfilled(const struct columns *c, struct unfilled_columns *u, const char *label)
 {
-    if (u->row_count > 0 && settings_text(c->settings, "units") != NULL) {
-        doubt_units(c, u->row_count, label);
+    if (u->row_count > 0 && !u->has_all_units && settings_text(c->settings, "units") != NULL) {
+        u->has_all_units = doubt_units(c, u->row_count, label);
     }
     if (u->is_over) {
         return;
