@@ -259,7 +259,10 @@ def test_v2_imports_no_distinct_decimals_of_the_first_edition(place, value, code
     place.write("job.lua", (place / "job.lua").read_text().replace('"tidemill"', '"tidemill.v2"'))
     place.run("run", "--once", "--reset-state", "sets", "job.lua").exits(0)
     job.once([{"k": "b", "n": 7}])
-    end = job.ask("state", "--import", "first.jsonl").exits(code)
-    (end.says if code else end.says_not)("distinct values may be decimals")
     job.ask("state", "--export", "second.jsonl").exits(0)
-    job.ask("state", "--import", "second.jsonl").exits(0)
+    for name, wanted in (("first.jsonl", code), ("second.jsonl", 0)):
+        lines = (place / name).read_text().splitlines(keepends=True)
+        place.write("keys.jsonl", "".join(line for line in lines if '"key":' in line))
+        for file in ("keys.jsonl", name):
+            end = job.ask("state", "--import", file).exits(wanted)
+            (end.says if wanted else end.says_not)("distinct values may be decimals")

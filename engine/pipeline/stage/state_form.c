@@ -8,6 +8,7 @@
 #include "pipeline/data/aggregate/sketch.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/msgpack_member.h"
+#include "pipeline/flow/lineage.h"
 #include "pipeline/flow/watermark.h"
 #include "pipeline/stage/stage.h"
 #include "pipeline/state/epoch_record.h"
@@ -154,6 +155,8 @@ int state_subject_init(struct state_subject *s, struct store *store, const struc
         .detail = memory_text(member->detail),
         .aggregates = memory_text(member->aggregates == NULL ? "" : member->aggregates),
         .stored_names = memory_text(member->stored_names),
+        .is_by_value = lineage_has_reading(member->lineage, "equal_numbers", "on"),
+        .has_decimal_sets = lineage_has_reading(member->lineage, "decimal_sets", "on"),
     };
     int rc = find_watermark(s, member->times, e);
     return rc == 0 ? find_times(s, e) : rc;

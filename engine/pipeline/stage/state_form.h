@@ -27,11 +27,13 @@ struct state_subject {
     char *name;
     char *detail;
     char *aggregates;
-    char *stored_names;   /**< likewise; or NULL */
-    int64_t watermark_ms; /**< a lower bound of its watermark; WATERMARK_NONE */
-    int64_t time_ms;      /**< of the newest batch, as windows over batches have it */
-    int64_t clock_ms;     /**< of that batch, as timeouts have it */
-    bool is_brief;        /**< for a person's glance: `value` may be shorter */
+    char *stored_names;    /**< likewise; or NULL */
+    bool is_by_value;      /**< as in v2, a decimal is stored as the key of the equal number */
+    bool has_decimal_sets; /**< ...and its sets or sketches of distinct values may have decimals */
+    int64_t watermark_ms;  /**< a lower bound of its watermark; WATERMARK_NONE */
+    int64_t time_ms;       /**< of the newest batch, as windows over batches have it */
+    int64_t clock_ms;      /**< of that batch, as timeouts have it */
+    bool is_brief;         /**< for a person's glance: `value` may be shorter */
     bool is_raw; /**< for programs, which rely on the released form: lists in place of names */
     bool shows_all_rows; /**< sets of changing rows are not cut short */
 };

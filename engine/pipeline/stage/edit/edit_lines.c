@@ -9,7 +9,6 @@
 #include "pipeline/data/key_value.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/data/sort.h"
-#include "pipeline/flow/lineage.h"
 #include "pipeline/flow/watermark.h"
 #include "pipeline/state/meta.h"
 
@@ -260,20 +259,6 @@ static int check_operator(const struct state_subject *s, const struct identity *
     return state_line_check_version(s, given->version, 0, e);
 }
 
-/* Keys are converted as they are read, but a set or a sketch is taken as it was stored. */
-static int check_sets(const struct identity *own, const struct identity *given, struct error *e)
-{
-    if (!lineage_has_reading(own->lineage, "decimal_sets", "on") ||
-        lineage_has_reading(given->lineage, "equal_numbers", "on")) {
-        return 0;
-    }
-    return error_set(e, MILL_EINVAL,
-                     "\"%s\" is of the first edition, and its distinct values may be decimals, "
-                     "which v2 would count again. Import it into a job of the first edition, and "
-                     "move that job to v2",
-                     own->identity);
-}
-
 /* What an output has shown is of no use for another output, or for another target. */
 static bool is_unwanted(const struct edit_lines *l, const struct identity *given, const char *name)
 {
@@ -301,7 +286,6 @@ static int read_operator(struct edit_lines *l, const struct state_line *line, st
     rc = member != NULL ? open_operator(l, member, &index, e) : MILL_EINVAL;
     if (rc == 0 && one.count > 0) {
         rc = check_operator(&l->operators[index].subject, one.items, e);
-        rc = rc == 0 ? check_sets(member, one.items, e) : rc;
     }
     if (rc == 0) {
         (void)!buffer_append(&l->operators[index].notes, notes.data, notes.size);
@@ -351,7 +335,7 @@ static int read_key(struct edit_lines *l, const struct state_line *line, struct 
                          "this is not a key; a key is text, a number, true, false or a list, of at "
                          "most 64 KiB");
     }
-    if (lineage_has_reading(member->lineage, "equal_numbers", "on")) {
+    if (l->operators[k->operator_index].subject.is_by_value) {
         key_make_by_value(&key);
     }
     l->operators[k->operator_index].line = k->line;

@@ -111,16 +111,34 @@ int state_line_read_stored(const struct state_line *line, struct buffer *into, s
 
 /* --- a key --- */
 
-static uint64_t meaning_of(const struct state_subject *s)
+/* Each line says which form its decimals have, since a file may have only some of an export. */
+static uint64_t meaning_of(const struct state_subject *s, bool is_by_value)
 {
     uint64_t kind = hash_bytes(s->kind, strlen(s->kind)) + s->form->reads_changes;
-    return hash_bytes_seeded(s->detail, strlen(s->detail), kind);
+    return hash_bytes_seeded(s->detail, strlen(s->detail), kind) + is_by_value;
+}
+
+/* Keys are converted as they are read, but a set or a sketch is taken as it was stored. */
+static int check_meaning(const struct state_subject *s, uint64_t meaning, struct error *e)
+{
+    bool is_by_value = meaning == meaning_of(s, true);
+    if (!is_by_value && meaning != meaning_of(s, false)) {
+        return error_set(e, MILL_EINVAL, "it is the state of another operator than %s%s%s", s->kind,
+                         *s->detail == '\0' ? "" : " of ", s->detail);
+    }
+    if (!is_by_value && s->has_decimal_sets) {
+        return error_set(e, MILL_EINVAL,
+                         "it is of the first edition, and its distinct values may be decimals, "
+                         "which v2 would count again. Import it into a job of the first edition, "
+                         "and move that job to v2");
+    }
+    return 0;
 }
 
 void state_line_pack_key(const struct state_subject *s, const struct state_line *line,
                          const struct key_state *detached, struct buffer *into)
 {
-    (void)!bytes_add_u64(into, meaning_of(s));
+    (void)!bytes_add_u64(into, meaning_of(s, s->is_by_value));
     (void)!bytes_add_u16(into, s->version);
     (void)!bytes_add_u16(into, s->version_before);
     (void)!bytes_add_u64(into, digest_of(line->value));
@@ -196,9 +214,9 @@ int state_line_unpack_key(const struct state_subject *s, const struct state_line
         return rc;
     }
     struct reader in = reader_of(buffer_slice(&bytes));
-    if (reader_u64(&in) != meaning_of(s)) {
-        return error_set(e, MILL_EINVAL, "it is the state of another operator than %s%s%s", s->kind,
-                         *s->detail == '\0' ? "" : " of ", s->detail);
+    rc = check_meaning(s, reader_u64(&in), e);
+    if (rc != 0) {
+        return rc;
     }
     uint16_t version = reader_u16(&in);
     rc = state_line_check_version(s, version, reader_u16(&in), e);
