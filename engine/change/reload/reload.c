@@ -58,9 +58,11 @@ struct reload {
     struct buffer recent; /* the records of the sample */
     bool is_sampled;
     bool is_check;
-    bool is_accepted;              /* by the cluster: the previous script cannot go on */
-    uint64_t round;                /* in which the cluster accepted the script */
-    bool is_tested;                /* the script's own tests run first */
+    bool is_accepted; /* by the cluster: the previous script cannot go on */
+    uint64_t round;   /* in which the cluster accepted the script */
+    bool is_tested;   /* the script's own tests run first */
+    struct receiver_wait wait;
+    bool has_said_wait;
     int (*step)(struct reload *x); /* runs on a thread of the pool */
     struct error error;
 };
@@ -534,6 +536,24 @@ static int check_first_batch(struct reload *x)
     return 0;
 }
 
+/* @return as receivers_await_reload */
+static int await_receivers(struct reload *x)
+{
+    struct runner *r = x->runner;
+    if (x->is_check || x->is_sampled || x->given.skips_trial || ending_has_fault(&r->ending)) {
+        return 0;
+    }
+    x->wait.before = r->now->job.graph;
+    x->wait.now = x->options.graph;
+    struct error why = {0};
+    int rc = receivers_await_reload(&r->receivers, &x->wait, &why);
+    if (rc == 1 && why.message[0] != '\0' && !x->has_said_wait) {
+        x->has_said_wait = true;
+        x->watcher.says(x->watcher.context, why.message);
+    }
+    return rc < 0 ? error_set(&x->error, rc, "%s", why.message) : rc;
+}
+
 /* A script that the job goes back to by itself, or that the cluster has chosen, keeps all. */
 static int compare(struct reload *x)
 {
@@ -586,7 +606,13 @@ static void on_comparable(void *context)
         run_in_background(x, wait_a_little, on_comparable);
         return;
     }
-    if (check_name(x, &x->error) != 0 || compare(x) != 0) {
+    int rc = check_name(x, &x->error);
+    rc = rc == 0 ? await_receivers(x) : rc;
+    if (rc == 1) {
+        run_in_background(x, wait_a_little, on_comparable);
+        return;
+    }
+    if (rc != 0 || compare(x) != 0) {
         end(x, &x->error);
         return;
     }

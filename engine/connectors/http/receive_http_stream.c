@@ -158,8 +158,8 @@ static int judge_url(struct receive_http_stream *s, struct error *e)
     OWNED char *url = NULL;
     struct error said;
     guard.is_named = false;
-    s->may_resume =
-        settings_flag(&x->settings, "resumes") && !receiver_source_owes_reread(x->source);
+    s->may_resume = settings_flag(&x->settings, "resumes") &&
+                    !rereads_are_owed(receiver_source_rereads(x->source));
     if (guard.is_reread && has_id(s, stored)) { /* without ids, no server gives anything again */
         receiver_source_begin_again(x->source);
     }

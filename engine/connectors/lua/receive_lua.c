@@ -295,12 +295,12 @@ static int start_source(struct receiver *x, struct error *e)
     s->is_starting = !s->was_reloading && !receiver_source_is_reloading(x->source);
     s->was_reloading = receiver_source_is_reloading(x->source);
     s->awaits_commit = s->was_reloading && position_guard_has_order(&s->guard);
-    s->must_reread = receiver_source_rereads(x->source)->count > 0;
-    texts_clear(receiver_source_rereads(x->source));
-    if (s->guard.is_reread && (s->awaits_commit || (s->is_starting && s->must_reread))) {
+    const struct rereads *rereads = receiver_source_rereads(x->source);
+    s->must_reread = s->is_starting && rereads->asked.count > 0;
+    if (s->must_reread || (s->guard.is_reread && s->awaits_commit)) {
         receiver_source_begin_again(x->source);
     }
-    s->must_reread = s->must_reread || receiver_source_owes_reread(x->source);
+    s->must_reread = s->must_reread || rereads_are_owed(rereads);
     connector_init(&s->connector, &script);
     s->pages.source = x->source;
     pages_begin(&s->pages);
@@ -341,7 +341,7 @@ static void update_source(struct receiver *x)
     struct receive_lua *s = (struct receive_lua *)x;
     bool has_committed = follow_reload(s);
     bool is_decided = has_committed ? s->awaits_commit || s->is_refused : has_other_order(s);
-    if (!x->is_held && (is_decided || receiver_source_rereads(x->source)->count > 0)) {
+    if (!x->is_held && is_decided) {
         struct error e = {0};
         stop_source(x);
         s->thread.stop_wanted = false;

@@ -70,7 +70,7 @@ static int override_input(struct job *job, struct override *c, struct error *e)
             c->kind == OVERRIDE_REREAD && (can_reread(g, c->name, &names) ||
                                            (is_whole && settings_text(&g->settings, "rereads")));
         if (is_received && s->ops == &source_received) { /* a trial has a queue in its place */
-            receiver_source_reread(s, c->name);
+            rereads_ask(receiver_source_rereads(s), c->name);
         }
         int rc = is_received ? 1 : source_apply_override(s, c);
         is_known = is_known || (is_whole && c->is_taken) || rc >= 0;

@@ -199,6 +199,23 @@ int receiver_probe_position(const struct receiver_position_probe *p, struct erro
     return ops == NULL || ops->probe_position == NULL ? 0 : ops->probe_position(p, e);
 }
 
+int receivers_await_reload(struct receivers *r, struct receiver_wait *w, struct error *e)
+{
+    bool waits = false;
+    int64_t now_us = clock_elapsed_us();
+    w->waited_ms = w->begun_us == 0 ? 0 : 1 + (now_us - w->begun_us) / 1000;
+    w->begun_us = w->begun_us == 0 ? now_us : w->begun_us;
+    for (uint32_t i = 0; i < r->count; i++) {
+        struct receiver *x = r->list[i];
+        int rc = x->is_started && x->ops->await_reload != NULL ? x->ops->await_reload(x, w, e) : 0;
+        if (rc < 0) {
+            return rc;
+        }
+        waits = waits || rc == 1;
+    }
+    return waits;
+}
+
 void receiver_describe_reload(const struct receiver_reload *r, struct buffer *into)
 {
     const struct receiver_ops *ops = find(r->source->kind);

@@ -45,6 +45,14 @@ struct receiver_reload {
     struct slice bookmark;
 };
 
+/** A reload that asks the running receivers whether its script may begin. */
+struct receiver_wait {
+    const struct graph *before;
+    const struct graph *now;
+    int64_t begun_us;  /**< of the first call; 0 before it */
+    int64_t waited_ms; /**< since then; 0 only in that call */
+};
+
 /** A kind of receiver. */
 struct receiver_ops {
     const char *name; /**< of the source, as in the plan */
@@ -73,6 +81,9 @@ struct receiver_ops {
     int (*probe)(const struct graph_source *g, struct error *e);
     /** Likewise. @return 0, also if the server does not answer; MILL_EREFUSED */
     int (*probe_position)(const struct receiver_position_probe *p, struct error *e);
+    /** Prepare the running job for the next script. May be NULL.
+     *  @return 0; 1: ask again, and `e` may say what is awaited; MILL_EREFUSED */
+    int (*await_reload)(struct receiver *x, const struct receiver_wait *w, struct error *e);
     /** Add lines for the report of a reload. May be NULL. */
     void (*describe_reload)(const struct receiver_reload *r, struct buffer *into);
     /** A script has lost such a source: say what it leaves on its server. May be NULL. */
@@ -184,6 +195,8 @@ int receiver_probe(const struct graph_source *g, const struct graph_source *runn
                    struct error *e);
 /** Calls receiver_ops.probe_position, unless nothing can be refused. @thread any */
 int receiver_probe_position(const struct receiver_position_probe *p, struct error *e);
+/** Calls receiver_ops.await_reload of all receivers, and returns likewise. */
+int receivers_await_reload(struct receivers *r, struct receiver_wait *w, struct error *e);
 /** Calls receiver_ops.describe_reload, if the source has one. */
 void receiver_describe_reload(const struct receiver_reload *r, struct buffer *into);
 /** Whether a source of this kind leaves something on its server, which the user then removes. */

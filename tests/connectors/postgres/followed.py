@@ -43,7 +43,7 @@ class Database:
         return f"postgres://{user}@{servers.HOST}:{self.server.port}/{self.name}"
 
     def run(self, statements, *values):
-        with contextlib.closing(psycopg2.connect(self.url())) as connection:
+        with contextlib.closing(psycopg2.connect(self.url(), client_encoding="UTF8")) as connection:
             connection.autocommit = True
             cursor = connection.cursor()
             cursor.execute(statements, values or None)

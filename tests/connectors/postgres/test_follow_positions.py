@@ -5,7 +5,7 @@ import pytest
 
 import servers
 from followed import Database, Follower, Logical, mirror
-from harness import check_equal
+from harness import DEBUG, check_equal
 from moving_source import GO_ON, INTO, WITHOUT, way_in
 
 TABLE = """CREATE TABLE t (id int PRIMARY KEY, at timestamptz DEFAULT '2024-05-01Z');
@@ -71,6 +71,19 @@ def test_v2_refuses_other_data_at_a_start_and_in_a_reload(place):
         other.wait_until_free()
         other.run("SELECT pg_drop_replication_slot(%s)", db.slot)
         place.run("run", "job.lua").exits(3).says("the slot was dropped.*--reread")
+
+
+@pytest.mark.parametrize("name", ("table", "slot"))
+def test_a_kill_after_the_commit_of_a_reload_does_not_lose_its_reread(place, name):
+    db = Database(TABLE)
+    job = Second(place, db, mirror("t"))
+    job.run().exits(0)
+    job.start(program=DEBUG, env={"TIDEMILL_FAILPOINT": "handover_before_close:kill@1"})
+    job.ask("reload", "--reread", "t" if name == "table" else db.slot)
+    job.running.wait(may_die=True)
+    job.run().exits(0).says("has read t: 2 rows")
+    job.run().exits(0).says_not("has read")
+    job.agrees("t")
 
 
 def versions(name):

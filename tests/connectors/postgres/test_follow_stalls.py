@@ -85,10 +85,40 @@ def test_a_new_column_is_ignored_until_the_script_reads_it_in_a_table_with(place
                "UPDATE t SET n = n + 1, bonus = 7 WHERE id = 2")
         job.run().exits(0).says_not("read again")
         job.agrees("sums", "SELECT sum(n) n FROM t")
-    check(b"its rows lack" not in job.start().reload(total("row.n + 0")).out, "a needless warning")
-    said = job.reload(total("row.n + (row.bonus or 0)")).out
-    check(b"! t: its rows lack a column" in said, "the reload says {}", said)
+    check(b"waiting" not in job.start().reload(total("row.n + 0")).out, "a needless wait")
+    job.save(total("row.n + (row.bonus or 0)"))
+    check(b"! t: its rows lack a column" in job.ask("reload", "--check").out, "no warning")
+    before = len(job.lines("sums"))
+    job.ask("reload").exits(0)
     job.agrees("sums", "SELECT sum(n + bonus) n FROM t")
+    check_equal(len(job.lines("sums")), before + 1, "the sums, of which none may lack the bonus")
+
+
+@pytest.mark.parametrize("edition", ("tidemill", "tidemill.v2"))
+@pytest.mark.parametrize("table", ("PRIMARY KEY)", "); ALTER TABLE t REPLICA IDENTITY FULL"),
+                         ids=("key", "no key"))
+def test_a_reload_right_after_a_new_column_sees_it_in_all_rows(place, table, edition):
+    db = Database(f"CREATE TABLE t (id int {table}; INSERT INTO t VALUES (1), (2)")
+    job = Follower(place, db, total("row.id"))
+    job.edition = edition
+    job.save(total("row.id"))
+    job.start().agrees("sums", "SELECT 3 n")
+    db.run("ALTER TABLE t ADD bonus int DEFAULT 5")
+    job.reload(total("row.bonus or -1"))
+    job.agrees("sums", "SELECT 10 n")
+    check_equal([c["new"]["n"] for c in job.lines("sums")], [3, 10], "the sums")
+
+
+def test_a_start_with_a_script_that_reads_an_ignored_column_warns(place):
+    db = Database("""CREATE TABLE t (id int); ALTER TABLE t REPLICA IDENTITY FULL;
+        INSERT INTO t VALUES (1)""")
+    job = Follower(place, db, total("row.id"))
+    job.run().exits(0)
+    db.run("ALTER TABLE t ADD bonus int DEFAULT 5")
+    job.run().exits(0).says_not("warning: .*lack")
+    job.save(total("row.bonus or -1"))
+    job.run().exits(0).says("warning: .*reads a column that the stored rows of t lack")
+    job.agrees("sums", "SELECT 5 n")
 
 
 def test_a_script_that_passes_whole_rows_on_gets_a_new_column(place):
@@ -102,7 +132,9 @@ def test_a_script_that_passes_whole_rows_on_gets_a_new_column(place):
 
 
 @pytest.mark.parametrize("encoding, good, bad", (
-    ("SQL_ASCII", r"\303\251", "e9"), ("WIN1252", r"\351", "81")))
+    ("SQL_ASCII", r"\303\251", "e9"), ("WIN1252", r"\351", "81"),
+    ("EUC_JP", r"\217\253\261", r"f5\xa1"),
+    ("EUC_JIS_2004", r"\251\337", r"8f\xc2\xa1")))  # its last two bytes are also UTF-8
 def test_a_byte_without_a_character_is_escaped_in(place, encoding, good, bad):
     db = Database()
     db.run(f"CREATE DATABASE {db.name}x TEMPLATE template0 ENCODING '{encoding}' LOCALE 'C'")
@@ -134,21 +166,24 @@ def test_a_bulk_load_elsewhere_may_take_longer_than_the_timeout(place, own_serve
     check(job.figures().get("failed_attempts", 0) < 3, "{}", job.running.err())
 
 
-@pytest.mark.parametrize("turn", ["snapshot", "change"])
-def test_the_advice_for_a_character_that_the_server_cannot_convert_works_in_a(place, turn):
+@pytest.mark.parametrize("encoding, starts", (
+    ("EUC_JP", "a1 a4 ad b0 8e 8fb0 8ff3"), ("EUC_KR", "a2 b0 c9"), ("EUC_CN", "a1 d7"),
+    ("EUC_TW", "c4 8ea2a1 8ea3a1"), ("EUC_JIS_2004", "a4 ab")))
+def test_each_character_is_converted_as_by_the_server_in(place, encoding, starts):
     db = Database()
-    db.run(f"CREATE DATABASE {db.name}x TEMPLATE template0 ENCODING 'EUC_JP' LOCALE 'C'")
+    db.run(f"CREATE DATABASE {db.name}x TEMPLATE template0 ENCODING '{encoding}' LOCALE 'C'")
     db.name += "x"
-    db.run("CREATE TABLE t (id int PRIMARY KEY, name text); INSERT INTO t VALUES (1, 'あ')")
+    db.run(f"""CREATE TABLE t (id text PRIMARY KEY, text text); CREATE TABLE utf8 (id text, b bytea);
+        INSERT INTO t SELECT id, 'a' || convert_from(decode(id, 'hex'), '{encoding}') || 'z'
+        FROM (SELECT s || to_hex(n) id FROM string_to_table('{starts}', ' ') s,
+              generate_series(161, 254) n WHERE s <> '8e' OR n < 224) q;
+        DO $$ DECLARE r t; BEGIN FOR r IN TABLE t LOOP
+            BEGIN INSERT INTO utf8 VALUES (r.id, convert_to(r.text, 'UTF8'));
+            EXCEPTION WHEN untranslatable_character THEN INSERT INTO utf8 VALUES (r.id); END;
+        END LOOP; END $$""")
     job = Follower(place, db, mirror("t"))
-    if turn == "change":
-        job.start().agrees("t")
-    db.run(r"INSERT INTO t VALUES (2, convert_from('\xf5a1', 'EUC_JP'))")
-    if turn == "snapshot":
-        job.start()
-    job.running.wait_for_text("has no equivalent")
-    db.run("UPDATE t SET name = 'い' WHERE id = 2")
-    if turn == "change":
-        job.running.wait_for_text("Correct that row first")
-        job.ask("reload", "--reread", db.slot).exits(0)
-    job.agrees("t")
+    job.run().exits(0)
+    wanted = {code: bytes.fromhex(utf8).decode() if utf8 else
+              "a" + "".join(f"\\x{byte:02x}" for byte in bytes.fromhex(code)) + "z"
+              for code, utf8 in db.run("SELECT id, encode(b, 'hex') FROM utf8")}
+    check_equal({c["key"]: c["new"]["text"] for c in job.lines("t")}, wanted, "the texts")

@@ -85,7 +85,7 @@ static int check_server(struct pg_catalog *c, struct error *e)
     }
     c->version = pg_number(v.items[VERSION]);
     c->user = memory_text(v.items[USER]);
-    pg_charset_init(&c->charset, v.items[ENCODING]);
+    pg_charset_init(&c->charset, v.items[ENCODING], c->server);
     if (c->version < VERSION_MIN) {
         return error_set(
             e, MILL_EIO,
@@ -139,6 +139,7 @@ int pg_catalog_open(struct pg_catalog *c, const struct settings *settings,
 
 void pg_catalog_close(struct pg_catalog *c)
 {
+    pg_charset_deinit(&c->charset);
     postgres_close(c->server);
     memory_free(c->user);
     memory_free(c->zone);

@@ -30,7 +30,8 @@ struct pg_table {
     struct pg_layout layout; /**< only of the columns that rows have; without their forms */
     char *left_out; /**< as `wanted`: columns that are not published, or ignored; or NULL */
     struct pg_shape shape;
-    const char *change; /**< why rows that were read in the earlier shape are stale; or NULL */
+    const char *change;     /**< why rows that were read in the earlier shape are stale; or NULL */
+    bool lacks_column_read; /**< the script has begun to read a column that its rows ignore */
 };
 
 /** A connection, and what it has found out about its server. */
@@ -42,7 +43,7 @@ struct pg_catalog {
     char *zone; /**< of the application's sessions */
     struct pg_style style;
     struct pg_charset charset;
-    uint64_t publication; /**< its oid; 0: there is none */
+    uint64_t publication; /**< its oid; 0: the server has no such publication */
     uint64_t publication_version;
     bool sends_roots;     /**< the changes of a partition are sent as those of its table */
     bool sends_generated; /**< stored generated columns are published */
@@ -66,7 +67,7 @@ int pg_prepare_session(struct postgres *server, struct error *e);
 /** The table of the source's settings with this index, not yet read. */
 struct pg_table pg_table_of(const struct settings *settings, uint32_t index);
 /** Read a table, and refuse it if it cannot be followed, or if publishing it would make the
- *  application's writes fail. @param earlier  all zero if there is none */
+ *  application's writes fail. @param earlier  all zero for a table that is new to the job */
 int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct pg_shape *earlier,
                   const struct pg_reads *reads, struct error *e);
 bool pg_table_wants(const struct pg_table *t, const char *column);

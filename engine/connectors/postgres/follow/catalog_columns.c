@@ -4,8 +4,8 @@
 #include <inttypes.h>
 
 #include "base/hash.h"
-#include "base/log.h"
 #include "connectors/postgres/follow/table_reading.h"
+#include "pipeline/data/doubts.h"
 
 static bool has_name(const char *names, const char *name)
 {
@@ -78,10 +78,10 @@ static int skip_unlisted(const struct table_reading *r, char *const *v, struct e
     }
     if (t->wanted == NULL && has_name(r->reads->names, name)) {
         OWNED char *topic = text_format("%s.%s", t->quoted, name);
-        log_warn_once(topic,
-                      "%s: the script reads \"%s\", but the publication's column list leaves that "
-                      "column of %s out. The option columns ends this warning",
-                      r->catalog->slot, name, t->quoted);
+        doubts_note(topic,
+                    "%s: the script reads \"%s\", but the publication's column list leaves that "
+                    "column of %s out. The option columns ends this warning",
+                    r->catalog->slot, name, t->quoted);
     }
     leave_out(t, name);
     return 0;
@@ -117,10 +117,10 @@ static int take_column(struct table_reading *r, char *const *v, struct error *e)
     }
     if (!is_sent) {
         OWNED char *topic = text_format("%s.%s", t->quoted, name);
-        log_warn_once(topic,
-                      "%s: the server does not send the generated column \"%s\" of %s, so rows "
-                      "lack it; compute it in the script. The option columns ends this warning",
-                      r->catalog->slot, name, t->quoted);
+        doubts_note(topic,
+                    "%s: the server does not send the generated column \"%s\" of %s, so rows "
+                    "lack it; compute it in the script. The option columns ends this warning",
+                    r->catalog->slot, name, t->quoted);
         return 0;
     }
     note_column(r, v);
@@ -236,7 +236,7 @@ static struct pg_column *keep_name(const struct table_reading *r, uint16_t numbe
     OWNED char *text = text_format("%s: the column \"%.*s\" of %s was renamed to \"%s\"; rows have "
                                    "both names for as long as the script reads the old one",
                                    r->catalog->slot, (int)name.size, name.data, t->quoted, c->name);
-    log_warn_once(text, "%s", text);
+    doubts_note(text, "%s", text);
     pg_column_set_alias(c, name);
     *(t->layout.key_count == 0 ? &t->shape.key : &t->shape.rules) += entry_of(name, number);
     return c;

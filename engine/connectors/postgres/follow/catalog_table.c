@@ -139,7 +139,7 @@ static const char *find_change(const struct table_reading *r)
         return "it was replaced, or its entry in the publication has changed";
     }
     if (old->ignores_columns && !now->ignores_columns) {
-        return "its rows lack a new column, which the script sees as nil until then";
+        return "its rows lack a column that was added to it";
     }
     if (r->known_columns != old->columns || r->has_filled_column || is_rewritten) {
         return "its columns have changed";
@@ -170,6 +170,7 @@ static int read_table(struct table_reading r, struct error *e)
     rc = rc == 0 ? pg_read_parts(&r, e) : rc;
     rc = rc == 0 ? pg_check_names_read(&r, e) : rc;
     t->change = r.needs_new_column ? "it has a new column" : find_change(&r);
+    t->lacks_column_read = r.needs_new_column && r.earlier->ignores_columns;
     memory_free(r.oid);
     return rc;
 }
@@ -196,6 +197,9 @@ int pg_table_read(const struct pg_catalog *c, struct pg_table *t, const struct p
     if (read_table(r, NULL) == 0 && t->change == NULL) {
         return 0;
     }
+    bool lacks_column_read = t->lacks_column_read;
     r.ignores_new_columns = false;
-    return read_table(r, e);
+    int rc = read_table(r, e);
+    t->lacks_column_read = lacks_column_read;
+    return rc;
 }

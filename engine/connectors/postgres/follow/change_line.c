@@ -59,7 +59,7 @@ void pg_layout_clear(struct pg_layout *l)
 
 void pg_writer_init(struct pg_writer *w)
 {
-    *w = (struct pg_writer){.escapes = false};
+    *w = (struct pg_writer){.escaped = 0};
     buffer_init(&w->lines, SIZE_MAX / 2);
     buffer_init(&w->row, SIZE_MAX / 2);
     buffer_init(&w->scratch, SIZE_MAX / 2);
@@ -100,6 +100,25 @@ void pg_write_facts(struct pg_writer *w, const struct pg_heading *h, struct slic
     ADD(&w->lines, "}\n");
 }
 
+/* @return whether the JSON from this offset on had a PG_ESCAPE */
+static bool spell_escapes(struct buffer *json, size_t from)
+{
+    if (memchr(json->data + from, PG_ESCAPE, json->size - from) == NULL) {
+        return false;
+    }
+    size_t size = json->size - from;
+    OWNED char *old = memory_copy(json->data + from, size);
+    json->size = from;
+    for (size_t i = 0; i < size; i++) {
+        if (old[i] == PG_ESCAPE) {
+            ADD(json, "\\\\x");
+        } else {
+            (void)!buffer_append(json, old + i, 1);
+        }
+    }
+    return true;
+}
+
 /* @return false: it cannot be in a record */
 static bool add_value(struct pg_writer *w, struct buffer *into, const struct pg_column *c,
                       const struct pg_value *v)
@@ -110,7 +129,8 @@ static bool add_value(struct pg_writer *w, struct buffer *into, const struct pg_
     }
     size_t from = into->size;
     bool fits = pg_add_json(into, c->type, v->text, &w->scratch);
-    if (w->escapes && fits && json_make_utf8_with_marks(into, from)) {
+    if (fits && (w->has_escapes ? spell_escapes(into, from)
+                                : w->has_bytes && json_make_utf8_with_marks(into, from))) {
         w->escaped++;
     }
     return fits;

@@ -59,12 +59,16 @@ void pg_column_set_alias(struct pg_column *c, struct slice name);
 struct pg_column *pg_layout_find(const struct pg_layout *l, struct slice name);
 void pg_layout_clear(struct pg_layout *l);
 
+/** In a value, this and two hex digits stand for a byte that is no character. It is not UTF-8. */
+#define PG_ESCAPE '\xff'
+
 /** Writes lines. Its buffers have no maximum. */
 struct pg_writer {
     struct buffer lines;
     struct buffer row;
     struct buffer scratch;
-    bool escapes;     /**< values may have bytes that are not UTF-8. They are written as \xe9 */
+    bool has_bytes;   /**< values may have bytes that are not UTF-8. They are written as \xe9 */
+    bool has_escapes; /**< values may have PG_ESCAPE, which is written likewise */
     uint64_t escaped; /**< counts such values */
 };
 

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "connectors/postgres/follow/column_types.h"
 #include "connectors/postgres/follow/publication.h"
+#include "pipeline/data/doubts.h"
 #include "pipeline/source/received/receiver_source.h"
 
 #define OFFER_MS 1000
@@ -56,7 +57,7 @@ static void report_escapes(struct pg_follower *f)
         "%s: some values have bytes that are no characters in the database's encoding, or are not "
         "UTF-8. Rows have them as escapes, such as \\xe9",
         f->thread.base.name);
-    log_warn_once(text, "%s", text);
+    doubts_note(text, "%s", text);
     figures_add(&pg_source(f)->figures, "values_escaped", (double)f->writer.escaped);
     f->writer.escaped = 0;
 }
@@ -140,13 +141,18 @@ static void take_reread(struct pg_follower *f, const char *name)
     }
 }
 
+int pg_follower_take_rereads(struct pg_follower *f)
+{
+    for (uint32_t i = 0; i < f->rereads.count; i++) {
+        take_reread(f, f->rereads.items[i]);
+    }
+    texts_clear(&f->rereads);
+    return pg_follower_store(f);
+}
+
 void pg_follower_take_news(struct pg_follower *f)
 {
     LOCKED(&f->thread.lock);
-    for (uint32_t i = 0; i < f->news.rereads.count; i++) {
-        take_reread(f, f->news.rereads.items[i]);
-    }
-    texts_clear(&f->news.rereads);
     if (f->news.names_read != NULL) {
         memory_free(f->names_read);
         f->names_read = f->news.names_read;
@@ -168,8 +174,17 @@ void pg_follower_take_news(struct pg_follower *f)
 static void report_ignored(const struct pg_follower *f, const struct pg_table *t)
 {
     log_info("%s: %s has a new column that the script does not read, so its rows go on without "
-             "it. Before a script reads it, run or reload the job with --reread %s",
-             f->thread.base.name, t->name, t->name);
+             "it. Change to a script that reads it with a reload, not with a restart",
+             f->thread.base.name, t->name);
+}
+
+static void report_lack(const struct pg_follower *f, const struct pg_table *t)
+{
+    OWNED char *text = text_format(
+        "%s: the script reads a column that the stored rows of %s lack. It sees nil until the "
+        "table has been read again, and events and appended rows keep such results",
+        f->thread.base.name, t->name);
+    doubts_note(text, "%s", text);
 }
 
 static int write_facts(struct pg_follower *f, uint32_t table, struct error *e)
@@ -188,20 +203,37 @@ static int write_facts(struct pg_follower *f, uint32_t table, struct error *e)
     return rc;
 }
 
+/* @param fields  gets what is read of each table, also by a script that waits  @return next.asked
+ */
+static uint64_t list_fields(struct pg_follower *f, struct texts *fields)
+{
+    LOCKED(&f->thread.lock);
+    const struct texts *own = f->next.asked != f->checked ? &f->next.fields : &f->fields;
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        texts_add(fields, memory_text(i < own->count ? own->items[i] : ""));
+    }
+    return f->next.asked;
+}
+
 int pg_follower_read_catalog(struct pg_follower *f, struct error *e)
 {
     struct postgres *server = f->catalog.server;
+    OWNED_TEXTS seen = {0};
+    uint64_t asked = list_fields(f, &seen);
     int rc =
         postgres_run(server, "BEGIN READ ONLY ISOLATION LEVEL REPEATABLE READ", NULL, 0, NULL, e);
     rc = rc == 0 ? pg_publication_read(&f->catalog, e) : rc;
     for (uint32_t i = 0; i < f->table_count && rc == 0; i++) {
         struct pg_table *t = &f->tables[i];
         struct pg_table_position *known = &f->position.tables[i];
-        const char *fields = i < f->fields.count ? f->fields.items[i] : "";
+        const char *fields = seen.items[i];
         struct pg_reads reads = {f->names_read, *fields != '\0' ? fields : NULL,
                                  known->is_complete != 0};
         rc = pg_table_read(&f->catalog, t, &known->shape, &reads, e);
         rc = rc == 0 ? write_facts(f, i, e) : rc;
+        if (rc == 0 && t->lacks_column_read && asked == f->checked) {
+            report_lack(f, t);
+        }
         if (rc == 0 && t->change != NULL) {
             pg_follower_reread(f, i, t->change);
         } else if (rc == 0) {
@@ -211,7 +243,29 @@ int pg_follower_read_catalog(struct pg_follower *f, struct error *e)
             known->shape = t->shape;
         }
     }
+    f->checked = rc == 0 ? asked : f->checked;
     return rc == 0 ? postgres_run(server, "COMMIT", NULL, 0, NULL, e) : rc;
+}
+
+bool pg_follower_is_asked(struct pg_follower *f)
+{
+    LOCKED(&f->thread.lock);
+    return f->next.asked != f->checked;
+}
+
+void pg_follower_answer(struct pg_follower *f)
+{
+    uint64_t end = receiver_log_text_end(f->thread.base.log);
+    LOCKED(&f->thread.lock);
+    f->next.checked = f->checked;
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        const struct pg_table_position *t = &f->position.tables[i];
+        if (!t->is_complete && (f->has_old_rows[i] || t->shape.ignores_columns)) {
+            f->next.fresh_at[i] = UINT64_MAX;
+        } else if (t->is_complete && f->next.fresh_at[i] == UINT64_MAX) {
+            f->next.fresh_at[i] = end;
+        }
+    }
 }
 
 int pg_follower_read_slot(struct pg_follower *f, struct pg_slot *slot, struct error *e)

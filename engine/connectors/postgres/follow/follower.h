@@ -24,9 +24,17 @@
 struct pg_news {
     uint64_t committed;                              /**< bytes of the log's text */
     uint64_t generations[LIMIT_FOLLOWED_TABLES_MAX]; /**< of the stored copies then */
-    struct texts rereads;
     char *names_read;    /**< as in struct pg_reads; NULL: the thread has taken them */
     struct texts fields; /**< likewise, by table; "": the whole rows */
+};
+
+/** How the loop and the thread prepare a reload (next_script.h). thread.lock protects it. */
+struct pg_next_script {
+    struct texts fields; /**< as in struct pg_news, of both scripts together */
+    uint64_t asked;      /**< counts the reloads that want the catalog to be checked */
+    uint64_t checked;    /**< the last of them for which fresh_at tells the result */
+    /** By table: bytes of the log's text once it was read again; UINT64_MAX until then. */
+    uint64_t fresh_at[LIMIT_FOLLOWED_TABLES_MAX];
 };
 
 /** A position that may be confirmed once the log is committed up to there. */
@@ -39,8 +47,13 @@ struct pg_stored {
 struct pg_follower {
     struct receive_thread thread;
     struct pg_news news;
-    uint64_t news_epoch; /**< the loop's: the batch that `news` is about */
-    bool is_of_start;    /**< it was started with the job, not by a reload */
+    struct pg_next_script next;
+    atomic_bool is_copying; /**< the thread takes a snapshot, and answers no reload */
+    uint64_t checked;       /**< next.asked at the last reading of the catalog */
+    uint64_t news_epoch;    /**< the loop's: the batch that `news` is about */
+    bool is_of_start;       /**< it was started with the job, not by a reload */
+    bool awaits_commit;     /**< of a reload with --reread; the thread does nothing until then */
+    struct texts rereads;   /**< the names of --reread that the log does not show yet */
 
     struct pg_catalog catalog;
     char *names_read;
@@ -54,8 +67,8 @@ struct pg_follower {
     struct pg_position position; /**< after the writer's lines */
     struct pg_stored stored;     /**< the newest in the log that is outside of a transaction */
     struct buffer bookmark;
-    uint32_t failures; /**< in a row */
-    bool has_ended;    /**< with --once: all input is in the log */
+    _Atomic uint32_t failures; /**< in a row */
+    bool has_ended;            /**< with --once: all input is in the log */
 };
 
 static inline struct source *pg_source(const struct pg_follower *f)
@@ -71,10 +84,16 @@ int pg_follower_offer(struct pg_follower *f);
 /** The same, but it waits for room. */
 int pg_follower_store(struct pg_follower *f);
 
-/** Mark the tables that --reread names, and those whose copy the job has lost. */
+/** Mark the tables that --reread names, and store that. */
+int pg_follower_take_rereads(struct pg_follower *f);
+/** Mark the tables whose copy the job has lost. */
 void pg_follower_take_news(struct pg_follower *f);
 /** Read all tables from the catalog, and mark those whose rows have become stale. */
 int pg_follower_read_catalog(struct pg_follower *f, struct error *e);
+/** Whether a reload waits for a reading of the catalog. */
+bool pg_follower_is_asked(struct pg_follower *f);
+/** Tell a reload what the catalog has shown, and which tables are being read again. */
+void pg_follower_answer(struct pg_follower *f);
 /** Read the slot, and show its figures in `stats`. */
 int pg_follower_read_slot(struct pg_follower *f, struct pg_slot *slot, struct error *e);
 

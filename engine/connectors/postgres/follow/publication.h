@@ -1,5 +1,5 @@
 /*
- * The publication, which says what the server sends. The job makes it if there is none, and adds
+ * The publication, which says what the server sends. The job creates a missing one, and adds
  * and removes whole tables. A row filter or a column list is an administrator's: the job obeys it,
  * and never removes it or publishes its rows in another way.
  *

@@ -10,8 +10,8 @@
 #include "base/lock.h"
 #include "base/log.h"
 #include "base/wait_clock.h"
+#include "connectors/postgres/follow/next_script.h"
 #include "connectors/postgres/follow/publication.h"
-#include "connectors/postgres/follow/reload_report.h"
 #include "connectors/postgres/follow/snapshot.h"
 #include "connectors/postgres/follow/stream.h"
 #include "connectors/postgres/follow/table_stage.h"
@@ -108,6 +108,7 @@ static int run_sender(struct pg_follower *f, struct error *e)
 static int attempt(struct pg_follower *f, struct error *e)
 {
     int rc = pg_follower_load(f, e);
+    rc = rc == 0 ? pg_follower_take_rereads(f) : rc;
     if (rc == 0) {
         pg_follower_take_news(f);
         rc = pg_follower_store(f);
@@ -116,7 +117,8 @@ static int attempt(struct pg_follower *f, struct error *e)
     outage_expect(&pg_source(f)->outage);
     rc = rc == 0 ? pg_catalog_open(&f->catalog, &f->thread.base.settings, &f->thread.stop_wanted, e)
                  : rc;
-    f->writer.escapes = *f->catalog.charset.name != '\0';
+    f->writer.has_escapes = f->catalog.charset.rows != NULL;
+    f->writer.has_bytes = *f->catalog.charset.name != '\0' && !f->writer.has_escapes;
     while (rc == 0) {
         rc = run_sender(f, e);
     }
@@ -140,7 +142,7 @@ static void *follow(void *context)
 {
     struct pg_follower *f = context;
     struct error before = {0};
-    for (bool goes_on = true; goes_on;) {
+    for (bool goes_on = !f->awaits_commit; goes_on;) {
         struct error e = {0};
         int rc = attempt(f, &e);
         if (rc == MILL_ESTOPPED || f->has_ended) {
@@ -198,23 +200,20 @@ static void tell_commit(struct receiver *x)
     }
 }
 
-static void tell_rereads(struct receiver *x)
+static bool is_reloading_with_reread(struct receiver *x)
 {
-    struct texts *names = receiver_source_rereads(x->source);
-    LOCKED(&of(x)->thread.lock);
-    for (uint32_t i = 0; i < names->count; i++) {
-        texts_add(&of(x)->news.rereads, memory_text(names->items[i]));
-    }
-    texts_clear(names);
+    return receiver_source_is_reloading(x->source) &&
+           receiver_source_rereads(x->source)->asked.count > 0;
 }
 
-static void update(struct receiver *x)
+static void hand_rereads(struct receiver *x)
 {
-    if (!x->is_held && of(x)->news_epoch != x->all->epoch) {
-        tell_commit(x);
+    struct rereads *rereads = receiver_source_rereads(x->source);
+    of(x)->awaits_commit = is_reloading_with_reread(x);
+    if (rereads->asked.count > 0) {
+        rereads_owe(rereads);
     }
-    tell_rereads(x);
-    receive_thread_update(x);
+    rereads_list(rereads, &of(x)->rereads);
 }
 
 static int start(struct receiver *x, struct error *e)
@@ -232,7 +231,7 @@ static int start(struct receiver *x, struct error *e)
     buffer_init(&f->texts, SIZE_MAX / 2);
     buffer_init(&f->old_texts, SIZE_MAX / 2);
     tell_commit(x);
-    tell_rereads(x);
+    hand_rereads(x);
     bool lacks_rows = false;
     for (uint32_t i = 0; i < f->table_count; i++) {
         lacks_rows = lacks_rows || f->news.generations[i] == 0;
@@ -253,12 +252,36 @@ static void stop(struct receiver *x)
     buffer_deinit(&f->bookmark);
     buffer_deinit(&f->texts);
     buffer_deinit(&f->old_texts);
-    texts_clear(&f->news.rereads);
+    texts_clear(&f->rereads);
     texts_clear(&f->news.fields);
     texts_clear(&f->fields);
+    texts_clear(&f->next.fields);
+    f->checked = f->next.checked = f->next.asked;
     memory_free(f->news.names_read);
     memory_free(f->names_read);
     f->names_read = f->news.names_read = NULL;
+}
+
+static void restart(struct receiver *x)
+{
+    struct error e = {0};
+    stop(x);
+    of(x)->thread.stop_wanted = false;
+    x->is_started = start(x, &e) == 0;
+    if (!x->is_started) {
+        receiver_failed(x, &e);
+    }
+}
+
+static void update(struct receiver *x)
+{
+    if (!x->is_held && of(x)->awaits_commit != is_reloading_with_reread(x)) {
+        restart(x);
+    }
+    if (!x->is_held && of(x)->news_epoch != x->all->epoch) {
+        tell_commit(x);
+    }
+    receive_thread_update(x);
 }
 
 /* The publication is changed only for a trial: the running script still needs its tables. */
@@ -328,6 +351,7 @@ const struct receiver_ops receiver_postgres = {
     .deinit = receive_thread_deinit,
     .probe = probe,
     .probe_position = probe_position,
+    .await_reload = pg_await_reload,
     .describe_reload = pg_describe_reload,
     .report_removal = report_removal,
     .has_end = true,

@@ -46,8 +46,8 @@ static int wait_until_visible(struct pg_changes *c, struct error *e)
 
 /* --- descriptions --- */
 
-static void read_layout(const struct pg_follower *f, const struct pg_table *t,
-                        const struct pg_message *m, struct pg_layout *l)
+static int read_layout(const struct pg_follower *f, const struct pg_table *t,
+                       const struct pg_message *m, struct pg_layout *l, struct error *e)
 {
     OWNED_BUFFER name = {.max = SIZE_MAX / 2};
     struct reader list = m->list;
@@ -56,8 +56,11 @@ static void read_layout(const struct pg_follower *f, const struct pg_table *t,
     for (uint32_t i = 0; i < m->count; i++) {
         struct pg_described column = pg_read_column(&list);
         buffer_clear(&name);
-        pg_charset_add(&f->catalog.charset, (struct slice){column.name, strlen(column.name) + 1},
-                       &name);
+        int rc = pg_charset_add(&f->catalog.charset,
+                                (struct slice){column.name, strlen(column.name) + 1}, &name, e);
+        if (rc != 0) {
+            return rc;
+        }
         column.name = name.data;
         bool is_key = false;
         for (uint32_t k = 0; k < t->layout.key_count; k++) {
@@ -74,6 +77,7 @@ static void read_layout(const struct pg_follower *f, const struct pg_table *t,
     if (!is_identified || l->key_count != t->layout.key_count) {
         pg_layout_clear(l);
     }
+    return 0;
 }
 
 /* Whether the changes have the catalog's columns. @param may_lack  its last ones, which are newer
@@ -106,7 +110,7 @@ static int check_columns(struct pg_changes *c, uint32_t table, const struct pg_m
     int rc = wait_until_visible(c, e);
     rc = rc == 0 ? pg_follower_read_catalog(f, e) : rc;
     if (rc == 0 && f->tables[table].left_out != NULL) {
-        read_layout(f, &f->tables[table], m, l);
+        rc = read_layout(f, &f->tables[table], m, l, e);
     }
     if (rc == 0 && !has_columns(&f->tables[table], l, true)) {
         pg_follower_reread(f, table, "its columns have changed");
@@ -150,8 +154,8 @@ int pg_changes_describe(struct pg_changes *c, struct pg_message *m, bool is_repe
     if (table == NO_TABLE) {
         return root == NO_TABLE ? 0 : check_partition(f, root, m->table, e);
     }
-    read_layout(f, &f->tables[table], m, &c->layouts[table]);
-    int rc = is_repeated ? 0 : check_columns(c, table, m, e);
+    int rc = read_layout(f, &f->tables[table], m, &c->layouts[table], e);
+    rc = rc == 0 && !is_repeated ? check_columns(c, table, m, e) : rc;
     take_aliases(&f->tables[table], &c->layouts[table]);
     return rc == 0 ? pg_find_forms(&f->catalog, &c->layouts[table], e) : rc;
 }
@@ -234,12 +238,12 @@ static int take_row_change(struct pg_changes *c, uint32_t table, struct pg_messa
 {
     struct pg_follower *f = c->follower;
     struct pg_heading heading = pg_follower_heading(f, table, &c->layouts[table]);
-    int rc = 0;
-    if (m->has_old) {
-        pg_charset_convert(&f->catalog.charset, &m->old, &f->old_texts);
+    int rc = m->has_old ? pg_charset_convert(&f->catalog.charset, &m->old, &f->old_texts, e) : 0;
+    if (rc == 0 && m->kind != PG_DELETE) {
+        rc = pg_charset_convert(&f->catalog.charset, &m->new, &f->texts, e);
     }
-    if (m->kind != PG_DELETE) {
-        pg_charset_convert(&f->catalog.charset, &m->new, &f->texts);
+    if (rc != 0) {
+        return rc;
     }
     if (!has_key(heading.layout, m->has_old ? &m->old : &m->new)) {
         pg_follower_reread(f, table, "the columns that identify a row have changed");

@@ -87,7 +87,10 @@ static int take_row(struct copying *c, char *bytes, size_t size, struct error *e
     if (!pg_read_copied(bytes, size, &c->row) || c->row.count != c->table->layout.count) {
         return error_set(e, MILL_EDOWN, "the server has sent a damaged row of %s", c->table->name);
     }
-    pg_charset_convert(&f->catalog.charset, &c->row, &f->texts);
+    int rc = pg_charset_convert(&f->catalog.charset, &c->row, &f->texts, e);
+    if (rc != 0) {
+        return rc;
+    }
     pg_write_row(&f->writer, &c->heading, &c->row);
     c->rows++;
     return f->writer.lines.size < PG_STORE_BYTES ? 0 : store_rows(c, e);
@@ -232,9 +235,12 @@ int pg_take_snapshot(struct pg_follower *f, const struct pg_sender *sender, stru
     for (uint32_t i = 0; i < f->table_count; i++) {
         before[i] = f->tables[i].shape;
     }
+    pg_follower_answer(f);
+    f->is_copying = !has_slot;
     int rc = create_slot(f, &slot, has_slot, e);
     rc = rc == 0 && has_slot ? catch_up(f, &slot, e) : rc;
-    bool is_at_slot = !has_slot || (f->position.lsn != 0 && f->position.lsn <= slot.lsn);
+    f->is_copying = true;
+    bool is_at_slot = !has_slot || f->position.lsn <= slot.lsn;
     if (rc == 0 && !has_slot) {
         /* A part of a transaction may come out now, before the snapshot corrects it. */
         f->position.lsn = slot.lsn;
@@ -250,6 +256,7 @@ int pg_take_snapshot(struct pg_follower *f, const struct pg_sender *sender, stru
             rc = lock_and_copy(f, sender, i, &before[i], e);
         }
     }
+    f->is_copying = false;
     figures_notice(&pg_source(f)->figures, "");
     return rc;
 }

@@ -284,21 +284,23 @@ static int tick(struct streaming *s, struct error *e)
     struct pg_follower *f = s->follower;
     bool watches = is_watching(s);
     notice_stall(s);
-    bool is_due =
-        s->has_stalled || has_passed(s->catalog_us, s->was_described ? DESCRIBED_MS : CATALOG_MS);
+    bool is_due = s->has_stalled || pg_follower_is_asked(f) ||
+                  has_passed(s->catalog_us, s->was_described ? DESCRIBED_MS : CATALOG_MS);
     int rc = watches && is_due ? watch_catalog(s, e) : 0;
     s->tick_us = s->awake_us = clock_elapsed_us();
     if (rc == 0 && watches) {
         pg_follower_take_news(f);
     }
-    bool is_done = s->until != PG_UNTIL_SNAPSHOT ? pg_follower_needs_snapshot(f)
-                                                 : s->is_at_end || f->position.lsn == 0;
+    bool is_done = s->until != PG_UNTIL_SNAPSHOT ? pg_follower_needs_snapshot(f) : s->is_at_end;
     bool is_live = s->until != PG_UNTIL_SNAPSHOT || (watches && pg_follower_follows_all(f));
     if (watches && !is_live) {
         pg_follower_fall_behind(f);
     }
     if (rc == 0 && (f->writer.lines.size > 0 || is_due || is_done || s->is_at_end)) {
         rc = store_lines(s, e);
+    }
+    if (rc == 0) {
+        pg_follower_answer(f);
     }
     if (rc == 0 && is_live && s->received >= f->position.lsn) {
         pg_follower_recover(f);
@@ -404,7 +406,7 @@ static int follow(struct pg_follower *f, struct streaming *s, struct error *e)
         postgres_end_replication(s->server, GOODBYE_MS);
     }
     pg_changes_deinit(&s->changes);
-    if (rc == MILL_EREJECTED) { /* a value that the server cannot convert comes again each time */
+    if (rc == MILL_EREJECTED) { /* a row for which the row filter fails comes again each time */
         OWNED char *why = text_format("%.200s. Correct that row first. The server cannot send its "
                                       "change",
                                       e->message);

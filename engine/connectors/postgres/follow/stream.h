@@ -23,6 +23,6 @@ int pg_stream(struct pg_follower *f, const struct pg_sender *sender, enum pg_unt
               uint64_t lsn, struct error *e);
 
 /** Follow the changes up to a new slot, also while the server has not made it yet, and whatever the
- *  tables need. It ends early if --reread drops the position. In a rare race, it ends too late. */
+ *  tables need. In a rare race, it ends too late. */
 int pg_catch_up(struct pg_follower *f, const struct pg_sender *sender, struct pg_new_slot *slot,
                 struct error *e);

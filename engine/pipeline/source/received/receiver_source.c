@@ -57,9 +57,6 @@ struct receiver_source {
     struct receiver_committed committed;
     struct receiver_committed next; /* what the running epoch will commit */
 
-    uint64_t reread_at;      /* the log's end at a committed --reread; 0: there is none */
-    uint64_t next_reread_at; /* what the running epoch will commit */
-
     uint64_t skipped;  /* the text before this offset is left out */
     uint64_t polled;   /* bytes of the text at the last poll, or when it was opened */
     uint64_t at;       /* handed out up to here */
@@ -70,9 +67,8 @@ struct receiver_source {
     struct line_limit limit;
     const struct graph_source *graph;
     struct joining joining;
-    struct texts rereads; /* that the receiver has not taken yet */
-    struct texts asked;   /* the same of a reload, which may still be refused */
-    bool is_reloading;    /* until the next commit */
+    struct rereads rereads;
+    bool is_reloading; /* until the next commit */
 };
 
 static struct receiver_source *of(struct source *s)
@@ -288,9 +284,7 @@ static int commit_into(struct source *base, struct store_batch *batch, struct er
         const uint64_t numbers[] = {s->next.text, s->next.end};
         position_save(batch, META_LOG_POSITION, base->store_id, numbers, 2);
     }
-    if (s->next_reread_at != s->reread_at) {
-        position_save(batch, META_OWED_REREAD, base->store_id, &s->next_reread_at, 1);
-    }
+    rereads_commit_into(&s->rereads, batch, base->store_id);
     return 0;
 }
 
@@ -308,13 +302,9 @@ static void committed(struct source *base)
 {
     struct receiver_source *s = of(base);
     s->committed = s->next;
-    s->reread_at = s->next_reread_at;
+    rereads_committed(&s->rereads);
     s->is_reloading = false;
     s->looks.is_news = s->looks.is_news && s->at < s->looks.end;
-    for (uint32_t i = 0; i < s->asked.count; i++) {
-        receiver_source_reread(base, s->asked.items[i]);
-    }
-    texts_clear(&s->asked);
     begin(s);
 }
 
@@ -404,8 +394,7 @@ static bool keep(struct source *base, const struct source_options *o)
     s->max_outage_ms = o->max_outage_ms;
     s->is_reloading = true;
     s->skipped = 0;
-    s->next_reread_at = s->reread_at;
-    texts_clear(&s->asked);
+    rereads_withdraw(&s->rereads);
     begin(s);
     return true;
 }
@@ -424,8 +413,7 @@ static void close_source(struct source *base)
     line_limit_deinit(&s->limit);
     source_readers_destroy(s->joining.reader);
     receiver_log_close(s->log);
-    texts_clear(&s->rereads);
-    texts_clear(&s->asked);
+    rereads_close(&s->rereads);
     memory_free(s->name);
 }
 
@@ -473,9 +461,8 @@ static int open_source(struct source *base, const struct source_options *o, stru
     s->graph = o->graph;
     line_limit_init(&s->limit, o->graph->records_max);
     int rc = load_committed(o->store, o->store_id, &s->committed, e);
-    rc = rc == 0 ? position_load(o->store, META_OWED_REREAD, o->store_id, &s->reread_at, 1, e) : rc;
-    s->next_reread_at = s->reread_at;
-    rc = rc >= 0 ? open_log(s, o, e) : rc;
+    rc = rc == 0 ? open_log(s, o, e) : rc;
+    rc = rc == 0 ? rereads_open(&s->rereads, s->log, o->store, o->store_id, e) : rc;
     if (rc != 0) {
         return rc;
     }
@@ -561,11 +548,6 @@ uint64_t receiver_source_committed(const struct source *s)
     return of_const(s)->committed.text;
 }
 
-void receiver_source_reread(struct source *s, const char *name)
-{
-    texts_add(of(s)->is_reloading ? &of(s)->asked : &of(s)->rereads, memory_text(name));
-}
-
 /* What waits in the log would be counted twice. But a server need not have what was acknowledged.
  */
 static void leave_unread(struct receiver_source *s)
@@ -589,19 +571,13 @@ static void leave_unread(struct receiver_source *s)
 void receiver_source_begin_again(struct source *base)
 {
     struct receiver_source *s = of(base);
-    s->next_reread_at = receiver_log_end(s->log);
+    rereads_owe(&s->rereads);
     if (base->guard.has_state && !base->guard.keeps_state) {
         leave_unread(s);
     }
 }
 
-bool receiver_source_owes_reread(const struct source *base)
-{
-    const struct receiver_source *s = of_const(base);
-    return s->reread_at != 0 && s->reread_at == receiver_log_end(s->log);
-}
-
-struct texts *receiver_source_rereads(struct source *s)
+struct rereads *receiver_source_rereads(struct source *s)
 {
     return &of(s)->rereads;
 }

@@ -4,8 +4,7 @@
  * of the text. Records come in the order of the log, however many workers there are.
  *
  * The store keeps, in META, "l" u16 source -> u64 text, u64 end: how far committed epochs have read
- * the text, and how far the log was synced then. "L" u16 source -> u64 end: a --reread was
- * committed when the log ended there.
+ * the text, and how far the log was synced then.
  *
  * With --once, input arrives while the epoch runs. The plan is all of `bytes_max`, whether those
  * bytes have arrived or not, so epochs end at the same lines however fast the input is. The epoch
@@ -20,8 +19,8 @@
  */
 #pragma once
 
-#include "base/text.h"
 #include "pipeline/source/received/receiver_log.h"
+#include "pipeline/source/received/rereads.h"
 #include "pipeline/source/source.h"
 
 /** Counts the bytes that no committed epoch has read, in the log of a source that is not open.
@@ -33,19 +32,16 @@ int receiver_source_count(const struct receiver_log_options *log, uint16_t store
 /** Delete what committed epochs have read, as each prepare does. */
 int receiver_source_release(struct source *s, struct error *e);
 
-/** Pass a name of --reread on to the receiver; in a reload, once the new script has committed. */
-void receiver_source_reread(struct source *s, const char *name);
+struct rereads *receiver_source_rereads(struct source *s);
 
 /* For the receiver, until it is closed. */
 
 /**
  * Between epochs, while nothing is received: --reread gives up the log's bookmark. The next commit
- * notes that. If the states begin empty, what waits in the log is left out, unless the setting
+ * owes that. If the states begin empty, what waits in the log is left out, unless the setting
  * `acknowledges` or the first edition keeps it. A reload that fails takes both back.
  */
 void receiver_source_begin_again(struct source *base);
-/** Whether a --reread is committed, and nothing has been put into the log since. */
-bool receiver_source_owes_reread(const struct source *base);
 
 struct receiver_log *receiver_source_log(struct source *s);
 
@@ -97,9 +93,6 @@ int64_t receiver_source_idle_ms(const struct source *s);
 uint64_t receiver_source_handed(const struct source *s);
 /** Returns the offset up to which committed epochs have read the text. */
 uint64_t receiver_source_committed(const struct source *s);
-/** The names that --reread has asked for, of those in the source's setting `rereads`, which has a
- *  line for each. The receiver empties the list. */
-struct texts *receiver_source_rereads(struct source *s);
 /**
  * Count the lines that no epoch of this run has seen.
  * @param lacking in: count at most this many; out: reduced by the lines that were found.
