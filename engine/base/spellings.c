@@ -23,7 +23,7 @@ struct search {
     struct buffer *found;
 };
 
-/* --- one escape. Each returns how many bytes of the text it has; 0: there is none --- */
+/* --- one escape. Each returns how many bytes of the text it has; 0: no escape begins it --- */
 
 static size_t read_percent(struct slice text, char *into, size_t *size)
 {

@@ -104,7 +104,7 @@ struct source_reader_ops {
      * requests. */
     struct slice (*request)(struct source_reader *r, uint64_t offset);
     /** Before the first piece: gets the last later header before the block, as the decoder finds
-     * it (decoder.h). Empty if there is none. May be NULL. */
+     * it (decoder.h). Empty if no such header has come. May be NULL. */
     int (*later_header)(struct source_reader *r, struct decoder *d, struct slice *line,
                         struct error *e);
     /** After the last piece: that header still counts, which saves a search of the block. May be

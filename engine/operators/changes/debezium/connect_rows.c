@@ -311,7 +311,8 @@ static bool add_value(struct converter *c, struct slice value, uint32_t depth)
     return fits;
 }
 
-/* A row usually has its members in the order of the columns. @return count: there is none */
+/* A row usually has its members in the order of the columns. @return count: no column has the name
+ */
 static uint32_t find_column(const struct mill_connect_column *columns, uint32_t count,
                             uint32_t likely, struct mill_cell name)
 {
