@@ -57,6 +57,24 @@ def test_the_last_point_of_the_input_needs_no_later_one(place):
     check_equal((stored(server), len(job.refused())), ([1], 1), "the rows")
 
 
+def test_bad_points_at_the_end_get_a_good_one_again_as_their_witness(place):
+    with serve(picky) as server:
+        job = writer(place, server).in_v2().feed(points([1, 2, *"x" * 30]))
+        job.once().exits(0)
+    check_equal((set(stored(server)), len(job.refused())), ({1, 2}, 30), "the rows")
+
+
+def test_a_server_that_breaks_amid_a_search_costs_no_good_point(place):
+    def breaking(request):
+        return request.answer(400, "njet") if stored(server) else picky(request)
+    with serve(breaking) as server:
+        job = writer(place, server).in_v2().feed(points("x" if n == 70 else n for n in range(100)))
+        job.once().exits(1).says("refuses each row")
+        server.function = picky
+        job.once().exits(0)
+    check_equal((stored(server), len(job.refused())), (sorted({*range(100)} - {70}), 1), "the rows")
+
+
 def test_a_server_that_refuses_all_points_gets_them_later(place):
     with serve(lambda request: request.answer(400, "unable to parse")) as server:
         job = writer(place, server).in_v2().feed(points(range(100)))

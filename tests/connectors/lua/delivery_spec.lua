@@ -58,7 +58,7 @@ it("batches of bad rows wait until a later row shows that the target works", fun
    local r, target = picky(function(n) return n <= 300 end)
    for first = 1, 300, 10 do r:add(rows(first, first + 9)) end
    assert.same({}, r:run(30).refused)
-   assert.equal(0, r:add(rows(301, 302)):run(2):waiting())
+   assert.equal(0, r:add(rows(301, 302)):run(3):waiting())
    assert.same({ numbers(rows(1, 300)), { 301, 302 } }, { numbers(r.refused), target.taken })
 end)
 
@@ -100,14 +100,64 @@ it("from seeds: a target that rejects at random swaps no rows of a key without a
    assert.is_true(swaps > 0)
 end)
 
-it("one row without a witness is refused at last, but only by a target that has worked", function()
-   local r = picky(function(n) return n > 1 end)
-   assert.equal(0, r:add(rows(1, 1)):add(rows(2, 2)):run(30):waiting())
-   assert.equal(1, r:add(rows(3, 3)):run(60):waiting())
+it("a probe that has passed a row of its key is reported after a restart too", function()
+   for _, is_good in ipairs { true, false } do
+      for _, later in ipairs { "same batch", "next batch" } do
+         local is_restarted = false
+         local r, target
+         r, target = picky(function(n)
+            assert(is_restarted or not target.taken[1], "cut off right after the probe")
+            return n == 1 and not (is_restarted and is_good)
+         end)
+         local function a() return "a" end
+         if later == "same batch" then r:add(rows(1, 2, a)) else r:add(rows(1, 1, a)) end
+         if later == "next batch" then r:add(rows(2, 2, a)):run() end
+         assert.same({ 2 }, target.taken)
+         r.restart()
+         is_restarted = true
+         assert.equal(0, r:run():add(rows(3, 3, a)):run(3):waiting())
+         assert.same({ is_good and { 2, 1, 3 } or { 2, 3 }, is_good },
+            { target.taken, r.warnings.overtaken_rows ~= nil })
+      end
+   end
+end)
+
+it("a target that breaks at any call of a halving costs no good row", function()
+   for _, key in ipairs { false, print } do
+      for calls = 1, 30 do
+         local last_call = calls
+         local r, target
+         r, target = picky(function(n) return n == 9 or n == 30 or target.calls > last_call end,
+            false, key or nil)
+         r:add(rows(1, 40, tostring)):add(rows(41, 50, tostring)):run(40)
+         last_call = math.huge
+         r:run(3)
+         assert.same({ 0, { 9, 30 }, 48 }, { r:waiting(), numbers(r.refused), #target.taken })
+      end
+   end
+end)
+
+it("one row without a witness is refused only at the end, by a target that has worked", function()
+   local r = picky(function(n) return n > 1 end, true)
+   assert.equal(1, r:add(rows(1, 1)):add(rows(2, 2)):run(60):waiting())
+   r = picky(function(n) return n > 1 end, true)
+   r.is_last = true
+   assert.equal(0, r:add(rows(1, 1)):add(rows(2, 2)):run(10):waiting())
    r = picky(function() return true end, true)
    r.is_last = true
    assert.same({ 1, {} }, { r:add(rows(1, 1)):run(16):waiting(), r.refused })
    assert.matches("refuses each row", r.failure)
+end)
+
+it("at the end, a target that replaces rows gets its last row again as the witness", function()
+   for _, is_broken in ipairs { false, true } do
+      local r, target = picky(function(n) return n > 2 end, true, print)
+      r:add(rows(1, 2, tostring))
+      target.is_broken, r.is_last = is_broken, true
+      for first = 3, 83, 40 do r:add(rows(first, first + 39, tostring)) end
+      assert.same(is_broken and { 120, 0 } or { 0, 120 }, { r:run(14):waiting(), #r.refused })
+      for at, n in ipairs(target.taken) do assert.equal(math.min(at, 2), n) end
+   end
 end)
 
 local function check_rows(seed, count, bad, taken, refused)

@@ -1,11 +1,12 @@
 """A connector that answers for each row, in a real job."""
 import collections
 import json
+import signal
 
 import pytest
 
 from connected import Connected
-from harness import check_equal
+from harness import check, check_equal
 from web_server import serve
 
 POSTS = """local post = mill.connector { name = "post", max_rows = 3,
@@ -53,3 +54,27 @@ def test_skip_epoch_tells_which_rows_were_sent(place):
         start(place, server, 4).exits(1)
         end = place.run("run", "--once", "--skip-epoch", "1", "job.lua").exits(0)
     end.says("2 rows of to post.* are given up.* with 2 that were sent or refused")
+
+
+@pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])
+def test_a_restart_knows_that_a_probe_has_passed_a_row_of_its_key(place, end):
+    """The server takes only row 2, and then is down until the restart."""
+    def answer(request):
+        row = json.loads(request.body)[-1]
+        status = 204 if restarts else 503 if taken else 204 if row == 2 else 400
+        taken.extend([row] * (status == 204))
+        request.answer(status)
+    taken, restarts = [], []
+    with serve(answer) as server:
+        job = Connected(place, """events:key_by("k"):map_values("n"):to(mill.connector {
+            name = "post", max_rows = 1, encode = function(_, n) return "[" .. n .. "]" end,
+            send = function(_, rows, batch, net)
+               local answer = net.http { url = "%s", body = rows[1], accept = { 400 } }
+               if answer.status == 400 then batch:reject("no") end
+            end })""" % server.url).feed({"k": "a", "n": n} for n in (1, 2))
+        job.start("--allow", "net").running.wait_for_text("503")
+        restarts.append(job.running.signal(end).wait(may_die=True))
+        said = job.once("--allow", "net").exits(0).err
+    is_told = "newest value" in said
+    check(taken == [2, 1] and is_told or end == signal.SIGKILL and taken == [2, 1, 2], "{} {}",
+          taken, said)

@@ -21,6 +21,17 @@ local ROUNDS_MAX = 50
 ---@field left table<integer, tidemill.KitLeft[]> by the number of a batch that was begun
 ---@field rounds integer
 
+--- Store the mark of another output, which has sent its first batch.
+---@param p tidemill.KitPublisher
+---@param sender table the session
+---@param name string
+local function put_neighbour(p, sender, name)
+   local count = #p.test.batches[1]
+   p.trial:note("another output stores its mark")
+   sender:read_mark(name)
+   sender:put_mark(name, marks.after(1, count, count))
+end
+
 --- Read the mark and judge it. A new target gets its first mark.
 ---@param p tidemill.KitPublisher
 ---@param sender table the session
@@ -32,7 +43,11 @@ local function claim(p, sender)
    local verdict = marks.judge(mark or "", p.published, p.sent)
    if verdict == marks.UNUSED then
       p.mark = marks.after(0, 0, 0)
-      return sender:put_mark(name, p.mark)
+      local ok, why = sender:put_mark(name, p.mark)
+      if not (ok and p.trial.variant.has_neighbour) then return ok, why end
+      p.sent = 1
+      put_neighbour(p, sender, name .. "-other")
+      return claim(p, sender)
    elseif verdict ~= marks.GOOD then
       p.trial:give_up(("read_mark returns %s, but %s; the job would refuse to go on"):format(
          mark and ("%q"):format(mark) or "nothing",
@@ -63,7 +78,7 @@ local function send_rows(p, sender, number, list)
    local about = {
       prefix = p.id .. "-" .. number, epoch = number, numbers = numbers, total = #batch,
       time_ms = p.time_ms + number * 1000, name = p.test.job .. "/" .. p.id, mark = mark,
-      previous_mark = p.mark, keys = keys, recipients = recipients,
+      previous_mark = p.mark, keys = keys, recipients = recipients, is_last = p.rounds > 0,
    }
    local ok, err = sender:send(rows, about)
    if ok and p.trial.variant.commits_late then

@@ -7,9 +7,11 @@
 ---
 --- If the target rejects every row that is tried, it may be at fault itself. Then all later rows of
 --- the round wait, and some of them are sent as probes. One that is taken proves that the target
---- works, so the next round may blame the rows before it (halving.lua).
+--- works, so the next round may blame the rows that were rejected before it (suspects.lua).
 local halving = require "tidemill.connectors.lua.halving"
 local holds = require "tidemill.connectors.lua.holds"
+local merged = require("tidemill.values.collections").merged
+local suspects = require "tidemill.connectors.lua.suspects"
 
 local M = {}
 
@@ -27,7 +29,8 @@ local ALL_REJECTED = "the target refuses each row that was tried, so it may be a
 
 ---@class tidemill.Doubt
 ---@field why string
----@field keys tidemill.Holds of the rows that wait, and are in the way of a probe
+---@field keys tidemill.Holds of the rows that wait
+---@field in_the_way tidemill.Holds the keys of those of them that are in the way of a probe
 ---@field parcels integer after the one that got stuck
 ---@field has_proof boolean?
 
@@ -39,7 +42,9 @@ local ALL_REJECTED = "the target refuses each row that was tried, so it may be a
 ---@field newest tidemill.RowPlace
 ---@field old tidemill.RowPlace the newest row before this round
 ---@field probed tidemill.RowPlace
----@field proven tidemill.RowPlace a row up to here that is rejected is at fault
+---@field proven tidemill.RowPlace the last probe that was taken; the rows before it are promising
+---@field suspects tidemill.Suspects
+---@field spare tidemill.Parcel? a row that the target has, and can get again without harm
 ---@field ahead tidemill.RowsAhead the probes that were taken, and are not sent again
 ---@field round integer
 ---@field futile integer rounds since a row that had waited was settled
@@ -70,13 +75,14 @@ function M.new(is_once)
    return setmetatable({
       is_once = is_once, holds = holds.new(), at = NOWHERE, newest = NOWHERE, old = NOWHERE,
       probed = NOWHERE, proven = NOWHERE, round = 0, futile = 0, waiting = 0, waited = 0,
-      stride = 1, asked_ms = 0, may_guess = false, ahead = {},
+      stride = 1, asked_ms = 0, may_guess = false, ahead = {}, suspects = suspects.new(),
    }, Delivery)
 end
 
 --- After a failure. What this round knows is incomplete.
 function Delivery:forget()
    self.holds, self.doubt, self.proven, self.waiting, self.futile = holds.new(), nil, NOWHERE, 0, 0
+   self.spare = nil
 end
 
 function Delivery:begin_round()
@@ -100,7 +106,7 @@ end
 function Delivery:find_earlier(parcel, i)
    local key = parcel:order_of(i)
    if not key then return nil end
-   if self.doubt and self.doubt.keys:has(key) then return 0 end
+   if self.doubt and self.doubt.in_the_way:has(key) then return 0 end
    for earlier = 1, i - 1 do
       if parcel:is_in_the_way(earlier) and parcel:order_of(earlier) == key then return earlier end
    end
@@ -113,6 +119,72 @@ function Delivery:note_ahead(key, place)
    if key and is_after(place, self.ahead[key] or NOWHERE) then self.ahead[key] = place end
 end
 
+--- Call `f` for each row that went ahead, with whether an earlier row of its key still waits.
+---@param parcel tidemill.Parcel
+---@param f fun(i: integer, key: string?, is_ahead: boolean)
+function Delivery:each_ahead(parcel, f)
+   if not next(parcel.went_ahead) then return end
+   local waiting, doubt = holds.new(), self.doubt
+   for i, need in ipairs(parcel.needs) do
+      local key = parcel:order_of(i)
+      if parcel.went_ahead[i] then
+         f(i, key, waiting:has(key) or self.holds:has(key) or doubt ~= nil and doubt.keys:has(key))
+      end
+      if need then waiting:add(key) end
+   end
+end
+
+--- Learn of the probes of an earlier run. The rows that such a probe has passed come before it, so
+--- the target may have taken them already.
+---@param parcel tidemill.Parcel
+function Delivery:recall_probes(parcel)
+   self:each_ahead(parcel, function(i, key, is_ahead)
+      local place = place_of(parcel, i)
+      if not key or not is_after(place, self.ahead[key] or NOWHERE) then return end
+      self:note_ahead(key, place)
+      if self.suspects.takes > 0 or not is_ahead then parcel.unchecked = parcel.unchecked + 1 end
+   end)
+end
+
+---@param parcel tidemill.Parcel
+function Delivery:release_probes(parcel)
+   self:each_ahead(parcel, function(i, _, is_ahead) parcel.went_ahead[i] = is_ahead or nil end)
+end
+
+---@param parcel tidemill.Parcel
+---@param list integer[] rows that were tried, and not rejected
+---@param outcome string
+function Delivery:clear_suspects(parcel, list, outcome)
+   for _, i in ipairs(list) do
+      if parcel.needs[i] then
+         self.suspects:remove(place_of(parcel, i)) -- the row waits, so its witness gets stale
+      elseif outcome == "taken" and self.suspects:find(place_of(parcel, i)) then
+         self.suspects:acquit()
+         self.proven = NOWHERE
+      end
+   end
+end
+
+--- Like Parcel:try, and note what the answer shows about the target.
+---@param parcel tidemill.Parcel
+---@param list integer[]
+---@return "taken"|"rejected"|"neither" outcome
+---@return integer[] rejected
+function Delivery:try(parcel, list)
+   parcel.last_taken = nil
+   local outcome, rejected, has_taken_some = parcel:try(list)
+   local last, known = parcel.last_taken, self.suspects
+   if last and parcel.sender.replaces then
+      self.spare = not parcel.about.deleted[last] and parcel:copy_row(last) or nil
+   end
+   if outcome == "taken" or has_taken_some then
+      self.may_guess, parcel.has_worked = true, true
+      known:note_take()
+   end
+   if outcome ~= "rejected" and known.count > 0 then self:clear_suspects(parcel, list, outcome) end
+   return outcome, rejected
+end
+
 --- Send one row ahead of its turn. If it passes a row of its key and replaces that, it is sent in
 --- its turn too. If it replaces nothing, that earlier row is the probe.
 ---@param parcel tidemill.Parcel
@@ -122,48 +194,78 @@ function Delivery:probe(parcel, i)
    local earlier, replaces = self:find_earlier(parcel, i), parcel.sender.replaces
    if earlier and not replaces and not self:is_overdue(parcel) then i = earlier end
    local need, sent = parcel.needs[i], parcel.sent
-   if not need or parcel.about.deleted[i] or parcel:try { i } ~= "taken" then return false end
-   self.proven, self.may_guess = place_of(parcel, i), true
-   if earlier and replaces then parcel.needs[i], parcel.sent = need, sent end
-   if not replaces then self:note_ahead(parcel:order_of(i), self.proven) end
+   if not need or parcel.about.deleted[i] then return false end
+   local outcome, place, key = self:try(parcel, { i }), place_of(parcel, i), parcel:order_of(i)
+   if outcome == "rejected" then self.suspects:add_if_room(place) end
+   if outcome ~= "taken" then return false end
+   self.proven = place
+   if not replaces then
+      self:note_ahead(key, place)
+      parcel.went_ahead[i] = key and true
+   elseif earlier then
+      parcel.needs[i], parcel.sent = need, sent
+   end
    return true
 end
 
---- A single row that waits may never get a proof. It is more likely at fault than a target that has
---- worked, and a copy of it is kept. But the next rows must wait.
+--- Whether rows wait, and no row can come that would show whether the target works.
+---@param parcel tidemill.Parcel
+---@return boolean
+function Delivery:is_at_end(parcel) return parcel.about.is_last and self:is_overdue(parcel) end
+
+--- A single row that waits at the end is more likely at fault than a target that has worked, and a
+--- copy of it is kept. But the next rows must wait.
 ---@param parcel tidemill.Parcel
 ---@return boolean
 function Delivery:guesses(parcel)
-   if not (self.may_guess and self.waited == 1 and self:is_overdue(parcel)) then return false end
+   if not (self.may_guess and self.waited == 1 and self:is_at_end(parcel)) then return false end
    self.may_guess = false
    return true
 end
 
+--- For several rows that wait at the end, a row that the target has already can be the probe.
+---@param sender tidemill.Sender
+function Delivery:send_spare(sender)
+   local spare = self.spare and self.spare:copy_row(1)
+   if not spare then return end
+   spare.sender = merged(sender, { refuse = function() end })
+   spare.holds, spare.ahead = holds.new(), {}
+   if self:try(spare, { 1 }) == "taken" then self.proven = self.newest end
+end
+
 ---@param parcel tidemill.Parcel
-function Delivery:send_in_order(parcel)
-   local was_rejected = false
-   local target = {
-      try = function(list)
-         local outcome, rejected, has_taken_some = parcel:try(list)
-         was_rejected = was_rejected or outcome == "rejected"
-         if outcome == "taken" then
-            self.may_guess = true
-            -- The rows were not at fault, so the proof says nothing about the later ones.
-            if not was_rejected then self.proven = NOWHERE end
-         end
-         return outcome, rejected, has_taken_some
-      end,
+---@return tidemill.HalvingTarget
+function Delivery:target_of(parcel)
+   local known = self.suspects
+   return {
+      try = function(list) return self:try(parcel, list) end,
       left_after = function(i) return parcel:left_after(i) end,
       probe = function(i) return self:probe(parcel, i) end,
-      is_proven = function(i)
-         return not is_after(place_of(parcel, i), self.proven) or self:guesses(parcel)
+      is_promising = function(i)
+         local place = place_of(parcel, i)
+         return (parcel.has_worked or is_after(self.proven, place)) and not known:find(place)
+            and not known:is_full()
       end,
-      blame = function(i) parcel:refuse(i, parcel.why or "") end,
+      is_at_fault = function(i)
+         known:add(place_of(parcel, i))
+         return known:has_witness(place_of(parcel, i)) or self:guesses(parcel)
+      end,
+      blame = function(i)
+         parcel:refuse(i, parcel.why or "")
+         known:remove(place_of(parcel, i))
+      end,
    }
+end
+
+---@param parcel tidemill.Parcel
+function Delivery:send_in_order(parcel)
+   local target = self:target_of(parcel)
    for _, group in ipairs(parcel:groups()) do
       if not halving.send(target, group, self.round) then
-         self.doubt = { why = ALL_REJECTED .. parcel.why, keys = holds.new(), parcels = 0 }
+         self.doubt = { why = ALL_REJECTED .. parcel.why, keys = holds.new(),
+            in_the_way = holds.new(), parcels = 0 }
          self.holds:add(nil)
+         if self.waited > 1 and self:is_at_end(parcel) then self:send_spare(parcel.sender) end
          return
       end
    end
@@ -176,19 +278,23 @@ end
 function Delivery:send_probes(parcel, doubt)
    local first, last = place_of(parcel, 1), place_of(parcel, #parcel.rows)
    doubt.parcels = doubt.parcels + 1
-   local is_due = is_after(first, self.probed) or (doubt.parcels + self.round) % self.stride == 0
+   local is_due = is_after(first, self.probed) or is_after(self.proven, first)
+      or (doubt.parcels + self.round) % self.stride == 0
    if doubt.has_proof or is_after(first, self.old) or not is_due then return end
    if is_after(last, self.probed) then self.probed = last end
-   for _, i in ipairs(halving.spread(#parcel.rows, LATER_PROBES, self.round)) do
-      doubt.has_proof = doubt.has_proof or self:probe(parcel, i)
-   end
+   doubt.has_proof = halving.probe(self:target_of(parcel), parcel:left_after(0), LATER_PROBES,
+      self.round)
 end
 
 ---@param parcel tidemill.Parcel
 function Delivery:note_left(parcel)
    for i, need in ipairs(parcel.needs) do
       if need then self.waiting = self.waiting + 1 end
-      if self.doubt and parcel:is_in_the_way(i) then self.doubt.keys:add(parcel:order_of(i)) end
+      if need and self.doubt then
+         local key = parcel:order_of(i)
+         self.doubt.keys:add(key)
+         if parcel:is_in_the_way(i) then self.doubt.in_the_way:add(key) end
+      end
    end
    self.why = self.doubt and self.doubt.why or parcel.put_off > 0 and parcel.why or self.why
    if self.holds.is_full and parcel.put_off > 0 then
@@ -206,7 +312,7 @@ end
 ---@param oldest tidemill.RowPlace
 function Delivery:forget_probes(oldest)
    for key, place in pairs(self.ahead) do
-      if not is_after(place, oldest) then self.ahead[key] = nil end
+      if is_after(oldest, place) then self.ahead[key] = nil end
    end
 end
 
@@ -219,6 +325,7 @@ function Delivery:enter(parcel)
       end
       self:begin_round()
       self:forget_probes(place_of(parcel, 1))
+      self.suspects:forget_before(place_of(parcel, 1)[1])
    end
    self.at, self.newest = last, is_after(last, self.newest) and last or self.newest
    parcel.holds, parcel.ahead = self.holds, self.ahead
@@ -241,7 +348,9 @@ function Delivery:send(parcel, sender)
    parcel.sender = sender
    self:enter(parcel)
    local doubt, is_old = self.doubt, not is_after(place_of(parcel, 1), self.old)
+   self:recall_probes(parcel)
    if doubt then self:send_probes(parcel, doubt) else self:send_in_order(parcel) end
+   self:release_probes(parcel)
    if is_old and parcel.has_moved then self.futile = 0 end
    self:note_left(parcel)
    local is_stuck = self.doubt ~= doubt and self.futile >= TELL_ROUNDS

@@ -1,18 +1,18 @@
 --- Finds the rows at fault when a target only says that it refuses a call. Pure.
 ---
---- A list that is rejected is halved until one row is left. But a broken target rejects that row
---- too, so it is blamed only if the target has taken another row meanwhile: an earlier half, or a
---- later row that is sent ahead as a probe. If there is none, the search is stuck.
+--- A list that is rejected is halved until one row is left. A broken target rejects that row too,
+--- so later rows are sent ahead as probes. Once the target takes one, the row is sent again, and is
+--- blamed if it is rejected again (suspects.lua). If no probe is taken, the search is stuck.
 local M = {}
 
-local CREDIT = 8 -- rows in a row that one success lets us blame
 local PROBES = 24
 
 ---@class tidemill.HalvingTarget
----@field try fun(list: integer[]): "taken"|"rejected"|"neither", integer[], boolean?
+---@field try fun(list: integer[]): "taken"|"rejected"|"neither", integer[]
 ---@field left_after fun(row: integer): integer[] the rows that are not settled
 ---@field probe fun(row: integer): boolean whether the target has taken it
----@field is_proven fun(row: integer): boolean a probe after it was taken
+---@field is_promising fun(row: integer): boolean it is worth a probe, whatever others cost
+---@field is_at_fault fun(row: integer): boolean it was just rejected alone
 ---@field blame fun(row: integer)
 
 --- Some places among `count`, spread evenly, with the first and the last. Other rounds get others.
@@ -30,14 +30,24 @@ function M.spread(count, most, round)
    return places
 end
 
+--- Probe rows until the target takes one: first each promising row, then a sample. A row that is
+--- rejected here needs no probe of its own later, so one success can settle a run of bad rows.
 ---@param target tidemill.HalvingTarget
----@param after integer
+---@param rows integer[] rising
+---@param most integer of the sample
 ---@param round integer
 ---@return boolean is_taken
-local function probe_after(target, after, round)
-   local later = target.left_after(after)
-   for _, place in ipairs(M.spread(#later, PROBES, round)) do
-      if target.probe(later[place]) then return true end
+function M.probe(target, rows, most, round)
+   local others = {}
+   for _, row in ipairs(rows) do
+      if not target.is_promising(row) then
+         others[#others + 1] = row
+      elseif target.probe(row) then
+         return true
+      end
+   end
+   for _, place in ipairs(M.spread(#others, most, round)) do
+      if target.probe(others[place]) then return true end
    end
    return false
 end
@@ -54,21 +64,17 @@ local function part(list, first, last) return table.move(list, first, last, 1, {
 ---@param round integer
 ---@return boolean is_done false: it is stuck, and has not sent the rows from some row on
 function M.send(target, rows, round)
-   local credit, has_failed = 0, false
    local function search(list)
-      local outcome, rest, has_taken_some = target.try(list)
-      if outcome == "taken" and has_failed or has_taken_some then credit = CREDIT end
+      local outcome, rest = target.try(list)
       if outcome ~= "rejected" then return true end
-      has_failed = true
       if #rest > 1 then
          local middle = math.ceil(#rest / 2)
          return search(part(rest, 1, middle)) and search(part(rest, middle + 1, #rest))
       elseif #list > 1 then
          return search(rest)
-      elseif credit == 0 and not target.is_proven(rest[1]) then
-         return probe_after(target, rest[1], round) and search(rest)
+      elseif not target.is_at_fault(rest[1]) then
+         return M.probe(target, target.left_after(rest[1]), PROBES, round) and search(rest)
       end
-      credit = math.max(credit - 1, 0)
       target.blame(rest[1])
       return true
    end

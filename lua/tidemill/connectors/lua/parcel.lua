@@ -1,10 +1,14 @@
 --- The rows of one request of the engine, and what becomes of each. Pure.
 local make_batch = require("tidemill.connectors.lua.batch").new
+local merged = require("tidemill.values.collections").merged
 
 local M = {}
 
 local ALL = "" -- in place of the names of recipients
 local RECIPIENT = "\0" -- keeps their names apart from keys, in the holds
+-- What the engine stores as a row's recipients may begin with AHEAD, and may then be NOBODY. No
+-- name has a control character.
+local AHEAD, NOBODY = "\1", "\2"
 
 ---@class tidemill.Sender
 ---@field send fun(rows: any[], batch: table): number? the pause in ms that the server has asked for
@@ -23,33 +27,49 @@ local RECIPIENT = "\0" -- keeps their names apart from keys, in the holds
 ---@field about table as for Session:send
 ---@field numbers integer[]
 ---@field needs (string|false)[] of each row: the recipients that lack it, a line each, or ALL
+---@field went_ahead table<integer, true> probes that have passed rows of their key. They stay in
+---   the data directory while those rows wait, so that a restart knows of them
 ---@field sender tidemill.Sender
 ---@field holds tidemill.Holds
 ---@field ahead tidemill.RowsAhead
+---@field last_taken integer? the row that the target has taken last, which may be a deletion
 ---@field overtaken integer rows that the target has taken after a later row of their key
+---@field unchecked integer probes from before a restart, which earlier rows may have followed
 ---@field failed_alone table<integer, true> rows that the target has rejected
 ---@field sent integer rows that the target has taken
 ---@field put_off integer rows that it has put off
 ---@field orphans integer rows whose recipients the script no longer has
 ---@field asked_ms number
+---@field has_worked boolean? the target has taken one of the rows
 ---@field has_moved boolean some row is settled, or has fewer recipients
 ---@field why string? of the last row that was put off or rejected
 local Parcel = {}
 Parcel.__index = Parcel
+
+---@param stored string? a row's recipients, as Parcel:left has given them
+---@return string|false need
+---@return true? went_ahead
+local function read_need(stored)
+   if not stored or stored:sub(1, 1) ~= AHEAD then return stored or ALL end
+   return stored:sub(2) ~= NOBODY and stored:sub(2), true
+end
 
 ---@param rows any[]
 ---@param about table
 ---@return tidemill.Parcel
 function M.new(rows, about)
    local numbers, needs, recipients = about.numbers or {}, {}, about.recipients or {}
+   local went_ahead = {}
    for i = 1, #rows do
-      numbers[i], needs[i] = numbers[i] or (about.first or 0) + i, recipients[i] or ALL
+      numbers[i] = numbers[i] or (about.first or 0) + i
+      needs[i], went_ahead[i] = read_need(recipients[i])
    end
    about.keys, about.deleted, about.orders = about.keys or {}, about.deleted or {},
       about.orders or {}
    about.total = about.total or numbers[#rows] or 0
    return setmetatable({ rows = rows, about = about, numbers = numbers, needs = needs, sent = 0,
       failed_alone = {}, put_off = 0, orphans = 0, overtaken = 0, asked_ms = 0, has_moved = false,
+      went_ahead = went_ahead, unchecked = 0,
    }, Parcel)
 end
 
@@ -60,12 +80,13 @@ function Parcel:order_of(i)
    return self.about.keys[i] or self.about.orders[i]
 end
 
----@return { number: integer, recipients: string? }[] the rows that are still to be sent
+---@return { number: integer, recipients: string? }[] the rows that the engine must bring back
 function Parcel:left()
    local left = {}
    for i, need in ipairs(self.needs) do
-      if need then
-         left[#left + 1] = { number = self.numbers[i], recipients = need ~= ALL and need or nil }
+      local names = self.went_ahead[i] and AHEAD .. (need or NOBODY) or need
+      if names then
+         left[#left + 1] = { number = self.numbers[i], recipients = names ~= ALL and names or nil }
       end
    end
    return left
@@ -212,6 +233,7 @@ function Parcel:settle(list, answers, has_failed)
          if not has_failed then self:set(i, false) end
       elseif is_taken[at] and is_for_anyone then
          self:set(i, need, true)
+         self.last_taken = i
          if self:is_overtaken(i) then self.overtaken = self.overtaken + 1 end
          has_taken = has_taken or not self.about.deleted[i]
       elseif answers.waits[at] then
@@ -255,6 +277,15 @@ function Parcel:try(list)
    self.why = answers.rejected
    if #list == 1 then self.failed_alone[list[1]] = true end
    return "rejected", rejected, has_taken
+end
+
+--- Returns a parcel of its own for a row that the target has taken, to send it again.
+---@param i integer
+---@return tidemill.Parcel
+function Parcel:copy_row(i)
+   local about = merged(self.about, { numbers = { self.numbers[i] }, keys = { self.about.keys[i] },
+      deleted = { self.about.deleted[i] }, orders = {}, recipients = {} })
+   return M.new({ self.rows[i] }, about)
 end
 
 return M

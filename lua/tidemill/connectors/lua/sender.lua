@@ -4,6 +4,8 @@ local M = {}
 local ORPHANS = "rows had waited for recipients that the script no longer has; they are dropped"
 local OVERTAKEN = "the target took rows that it had rejected, but only after a later row of their "
    .. "key; check that it has the newest value of that key"
+local UNCHECKED = "before a restart or a reload, rows were sent ahead of earlier rows of their "
+   .. "key, which the target had rejected; check that it has the newest value of each key"
 
 ---@param session table
 ---@return string[]?
@@ -63,6 +65,7 @@ function M.tell(net, parcel, verdict)
    end
    if parcel.orphans > 0 then net.warn("rows_without_recipient", ORPHANS, parcel.orphans) end
    if parcel.overtaken > 0 then net.warn("overtaken_rows", OVERTAKEN, parcel.overtaken) end
+   if parcel.unchecked > 0 then net.warn("overtaken_rows", UNCHECKED, parcel.unchecked) end
 end
 
 return M
