@@ -35,12 +35,8 @@ def test_the_kit_gives_its_verdict(place, name):
 
 
 PLANTED = re.findall(r'^(right|fault)\("(\w+)"', (HERE / "planted.lua").read_text(), re.M)
-PASSING_FAULTS = {
-    "ack_last_only": "even without a fault, rows are repeated",
-    "key_of_content": "two equal rows do not both arrive",
-    "mark_not_compared": "commits after its retry",
-    "one_mark_for_all": None,  # a target for one output needs no names
-}
+# Its guarantee, at least once, does hold.
+PASSING_FAULTS = {"ack_last_only": "even without a fault, rows are repeated"}
 
 
 @pytest.mark.parametrize("kind, name", PLANTED)
@@ -66,19 +62,21 @@ class Server:
     """The server of the zoo, as in zoo_test.lua."""
 
     def __init__(self):
-        self.queue, self.rows, self.keys, self.mark, self.count = [1, 2, 3, 4], [], set(), [], 0
+        self.queue, self.rows, self.keys, self.marks, self.count = [1, 2, 3, 4], [], set(), {}, 0
 
     def answer(self, verb, body):
         self.count += 1
-        if verb == "put" and body.get("key", object()) not in self.keys:
+        mark = self.marks.setdefault(body.get("name") if body else None, [])
+        is_stale = verb == "put" and "after" in body and [body["after"]] != mark
+        if verb == "put" and body.get("key", object()) not in self.keys and not is_stale:
             self.keys.add(body.get("key"))
             self.rows += map(int, body.get("rows", []))
-            self.mark = [body["mark"]] if "mark" in body else self.mark
+            mark[:] = [body["mark"]] if "mark" in body else mark
         if verb == "pop":
             return self.queue and [self.queue.pop(0)]
         self.queue = [n for n in self.queue if n > body.get("upto", 0)]
         page = self.queue[body["after"] if verb == "page" else 0:][:2]
-        return {"mark": self.mark, "rows": self.rows}.get(verb, page)
+        return {"mark": mark, "rows": self.rows}.get(verb, page)
 
 
 def compare_with_kills(place, name):
@@ -265,18 +263,24 @@ def test_the_kit_shows_no_secret(place):
 @pytest.mark.parametrize("begin", ["BEGIN", "SELECT 1"])
 def test_the_kit_checks_the_transactions_of_a_real_database(place, begin):
     told = run_test(place, """
-        read_mark = function(o, _, net) return sql(o, net, "SELECT m FROM marks")[1].m end,
-        put_mark = function(o, _, mark, net) sql(o, net, "UPDATE marks SET m = $1", mark) end,
+        read_mark = function(o, name, net)
+           return sql(o, net, "SELECT max(m) AS m FROM marks WHERE name = $1", name)[1].m
+        end,
+        put_mark = function(o, name, mark, net)
+           sql(o, net, "REPLACE INTO marks VALUES ($1, $2)", name, mark)
+        end,
         send = function(o, rows, batch, net)
            sql(o, net, "%s")
+           assert(sql(o, net, "SELECT 1 AS n FROM marks WHERE name = $1 AND m = $2", batch.name,
+              batch.previous_mark)[1])
            for _, row in ipairs(rows) do sql(o, net, "INSERT INTO t VALUES ($1)", row) end
-           sql(o, net, "UPDATE marks SET m = $1", batch.mark)
+           sql(o, net, "UPDATE marks SET m = $1 WHERE name = $2", batch.mark, batch.name)
            sql(o, net, "%s")
         end""" % (begin, begin.replace("BEGIN", "COMMIT")), """
         sends = { 1, 2 }, stores = { { n = 1 }, { n = 2 } }, server = function(net, trial)
            local o = { url = trial .. ".db" }
            sql(o, net, "CREATE TABLE t (n INTEGER)")
-           sql(o, net, "CREATE TABLE marks AS SELECT '' AS m")
+           sql(o, net, "CREATE TABLE marks (name PRIMARY KEY, m)")
            return { options = o, stored = function() return sql(o, net, "SELECT n FROM t") end }
         end""", """
         function sql(o, net, text, ...)

@@ -100,34 +100,35 @@ end })
 
 local function append(o, rows, _, net) ask(o, net, "put", { rows = rows }) end
 
-local function put_mark(o, _, mark, net) ask(o, net, "put", { mark = mark }) end
+local function put_mark(o, name, mark, net) ask(o, net, "put", { name = name, mark = mark }) end
 
 local function marked(send)
    return { send = send, put_mark = put_mark, max_rows = 1,
-      read_mark = function(o, _, net) return ask(o, net, "mark")[1] end }
+      read_mark = function(o, name, net) return ask(o, net, "mark", { name = name })[1] end }
 end
 
 add("appends", REPEATS, { send = append })
 add("marks", EXACT, marked(function(o, rows, batch, net)
-   ask(o, net, "put", { rows = rows, mark = batch.mark })
+   ask(o, net, "put", { rows = rows, name = batch.name, mark = batch.mark,
+      after = batch.previous_mark })
 end))
 add("mark_first", LOSES, marked(function(o, rows, batch, net)
-   put_mark(o, nil, batch.mark, net)
+   put_mark(o, batch.name, batch.mark, net)
    append(o, rows, batch, net)
 end))
 add("mark_last", REPEATS, marked(function(o, rows, batch, net)
    append(o, rows, batch, net)
-   put_mark(o, nil, batch.mark, net)
+   put_mark(o, batch.name, batch.mark, net)
 end))
 add("mark_forgotten", STUCK, marked(append))
 add("mark_cut", STUCK, marked(function(o, rows, batch, net)
-   ask(o, net, "put", { rows = rows, mark = batch.mark:sub(1, 8) })
+   ask(o, net, "put", { rows = rows, name = batch.name, mark = batch.mark:sub(1, 8) })
 end))
 add("idempotent", EXACT, { send = function(o, rows, batch, net)
    ask(o, net, "put", { rows = rows, key = batch.id })
 end })
-add("key_from_the_clock", REPEATS, { send = function(o, rows, _, net)
-   ask(o, net, "put", { rows = rows, key = rows[1] .. os.time() })
+add("key_from_the_clock", REPEATS, { send = function(o, rows, batch, net)
+   ask(o, net, "put", { rows = rows, key = batch.id .. os.time() })
 end })
 add("remembers_one_id", REPEATS, { send = function(o, rows, batch, net)
    if ask(o, net, "mark")[1] == batch.id then return end

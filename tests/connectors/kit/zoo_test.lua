@@ -13,11 +13,11 @@ else
 end
 
 local function fake(net)
-   local queue, rows, keys, mark, verbs = { 1, 2, 3, 4 }, {}, {}, nil, {}
+   local queue, rows, keys, marks, verbs = { 1, 2, 3, 4 }, {}, {}, {}, {}
    function verbs.page(r) return { queue[r.after + 1], queue[r.after + 2] } end
    function verbs.peek() return { queue[1], queue[2] } end
    function verbs.pop() return { (table.remove(queue, 1)) } end
-   function verbs.mark() return { mark } end
+   function verbs.mark(r) return { marks[r.name or ""] } end
    function verbs.drop(r)
       while queue[1] and queue[1] <= r.upto do table.remove(queue, 1) end
    end
@@ -29,9 +29,10 @@ local function fake(net)
       return declined
    end
    function verbs.put(r)
-      if keys[r.key] then return end
+      local name = r.name or ""
+      if keys[r.key] or r.after and r.after ~= marks[name] then return end
       for _, row in ipairs(r.rows or {}) do rows[#rows + 1] = row end
-      keys[r.key or "none"], mark = true, r.mark or mark
+      keys[r.key or "none"], marks[name] = true, r.mark or marks[name]
    end
    return {
       stored = function() return rows end,

@@ -206,19 +206,21 @@ local function try_tie(test, faults, variant)
    return outcome
 end
 
---- Like try, for a variant that cannot fail the test.
+--- Like try, for a variant that looks for one mistake.
 ---@param test tidemill.KitTest
 ---@param faults table<string, string>
 ---@param variant tidemill.KitVariant
 ---@return tidemill.KitOutcome
-local function try_for_remark(test, faults, variant)
+local function try_feared(test, faults, variant)
    local sends = assert(test.sends)
    if variant.has_equal_rows then sends[#sends + 1] = sends[1] end
    local ok, outcome = pcall(try, test, faults, variant)
    if variant.has_equal_rows then sends[#sends] = nil end
-   local feared = variant.has_equal_rows and "loses rows" or "at least once"
-   if ok and outcome.verdict == feared then table.insert(test.remarks, variant.remark) end
-   return { verdict = "exactly once", points = {} }
+   if not ok or outcome.verdict ~= variant.fears then
+      return { verdict = "exactly once", points = {} }
+   end
+   outcome.why = outcome.why .. "\n" .. variant.advice
+   return outcome
 end
 
 ---@param test tidemill.KitTest
@@ -227,7 +229,7 @@ end
 ---@return tidemill.KitOutcome
 local function try_any(test, faults, variant)
    if variant then
-      return ((variant.tie and try_tie or variant.remark and try_for_remark or try)(test, faults,
+      return ((variant.tie and try_tie or variant.fears and try_feared or try)(test, faults,
          variant))
    end
    local outcome = try(test, faults, variants.PLAIN)

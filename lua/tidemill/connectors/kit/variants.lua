@@ -12,7 +12,9 @@ local M = {}
 ---@field tie integer? this record of `reads` has the time of the one before it
 ---@field has_equal_rows boolean? the first row of `sends` comes twice
 ---@field commits_late boolean? each call of send takes effect again after it has succeeded
----@field remark string? the target may be meant to behave so: this is said, and the test passes
+---@field has_neighbour boolean? an output with another name has sent its first batch before
+---@field fears string? the only verdict that counts: a fake server need not expect this variant
+---@field advice string? for a connector that gets that verdict
 
 local TIES_MAX = 8
 
@@ -32,15 +34,18 @@ local function add_sending(all, test, use)
       all[#all + 1] = { says = "all rows are in ONE BATCH", faults = "pages", is_one_batch = true }
    end
    if use.definition.read_mark then
-      all[#all + 1] = { says = "", faults = "none", commits_late = true,
-         remark = "a call that commits after its retry repeats its rows; compare the stored mark "
-            .. "with batch.previous_mark in the same transaction" }
+      all[#all + 1] = { says = "each call of send TAKES EFFECT AGAIN, after its retry",
+         faults = "none", commits_late = true, fears = "at least once",
+         advice = "compare the stored mark with batch.previous_mark in the same transaction" }
+      all[#all + 1] = { says = "ANOTHER OUTPUT of the job stores its mark on this server",
+         faults = "none", has_neighbour = true, fears = "loses rows",
+         advice = "store a mark for each name that put_mark, read_mark and batch.name give" }
    end
    local replaces = use.definition.key or use.definition.effect == "replaces"
    if not (replaces or test.stores or test.is_refused[1]) then
-      all[#all + 1] = { says = "", faults = "none", has_equal_rows = true,
-         remark = "two equal rows do not both arrive; if they should, tell them apart by "
-            .. "batch:row_id(i)" }
+      all[#all + 1] = { says = "the first row comes TWICE", faults = "none", has_equal_rows = true,
+         fears = "loses rows", advice = "tell equal rows apart by batch:row_id(i), or declare "
+            .. 'effect = "replaces" if they are one row to the target' }
    end
 end
 
