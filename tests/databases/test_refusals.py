@@ -157,6 +157,16 @@ def test_deletes_wait_while_the_target_allows_none(place, kind):
     check_equal({int(key): value for key, value in target.totals().items()}, {2: 6, 3: 7}, "totals")
 
 
+def test_a_delete_of_a_forbidden_key_costs_only_itself(place):
+    guarded = Guarded(place, "Redis")
+    client, options = guarded.target.client, 'type = "string", password = mill.secret("WORD")'
+    client.set("r2:a", "kept")
+    guarded.job.script("keyed():" + guarded.target.to(options, "r")).pairs(("1:a", 5), ("2:a", None))
+    guarded.start("--once").wait().exits(0).says("refused 1 row")
+    check_equal((client.exists("r1:a", "r2:a"), client.exists(*client.keys("tidemill_marks:*"))),
+                (2, 1), "the keys and the mark")
+
+
 def test_rows_wait_when_a_right_ends_within_a_transaction(place):
     target = Postgres(place)
     target.add_user("sesame")

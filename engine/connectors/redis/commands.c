@@ -171,6 +171,13 @@ static const char *add_pair(struct commands *c, const struct row_fields *fields)
     return NULL;
 }
 
+struct redis_command commands_removal_of(const struct commands *c, struct slice name)
+{
+    struct redis_command command;
+    fill(c, &command, c->type->remove, name, name);
+    return command;
+}
+
 bool commands_append(const struct commands *c)
 {
     return c->type->remove[0] == NULL;

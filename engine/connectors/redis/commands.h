@@ -42,6 +42,8 @@ void commands_init(struct commands *c, const struct settings *settings, bool is_
 void commands_deinit(struct commands *c);
 void commands_clear(struct commands *c);
 
+/** Returns the command that removes a field, a member or a string. It borrows the name. */
+struct redis_command commands_removal_of(const struct commands *c, struct slice name);
 /** Whether the type keeps whole rows one after the other, and not a value by key. */
 bool commands_append(const struct commands *c);
 /** @param row  of the format "rows"  @return NULL, or why Redis would refuse it */

@@ -144,15 +144,6 @@ struct sending {
     struct arena origin_rows;
 };
 
-/* Whether Redis forbids the removal command itself. Other rows succeed then, but this row is not at
- * fault. */
-static bool forbids_removals(const struct sending *s, uint64_t command, const struct error *e)
-{
-    return s->kinds.data[command] == COMMAND_REMOVAL &&
-           (strstr(e->message, " no permissions to run ") != NULL ||
-            strstr(e->message, ": ERR unknown command ") != NULL);
-}
-
 static int note_error(void *context, uint64_t command, struct error *e)
 {
     struct sending *s = context;
@@ -160,8 +151,7 @@ static int note_error(void *context, uint64_t command, struct error *e)
         s->full_at = command < s->full_at ? command : s->full_at;
         return 0;
     }
-    if (e->code != MILL_EIO || s->is_second || s->kinds.data[command] == COMMAND_OURS ||
-        forbids_removals(s, command, e)) {
+    if (e->code != MILL_EIO || s->is_second || s->kinds.data[command] == COMMAND_OURS) {
         return e->code;
     }
     const char *reason = s->failure_count > 0 ? s->failures[s->failure_count - 1].reason : "";
@@ -353,8 +343,20 @@ static int shrink(struct sending *s, struct error *e)
     return database_judge_error(&s->output->database, MILL_EIO, e);
 }
 
+/* Whether Redis forbids the command that removes rows, or only the keys of some rows. The command
+ * is tried on the mark, which is allowed, in a transaction that is discarded. */
+static int try_removal(struct sending *s, struct error *e)
+{
+    struct redis_output *o = s->output;
+    struct redis_command c = commands_removal_of(&s->commands, slice_of(o->mark_key));
+    int rc = redis_ask(o->client, WORDS("MULTI"), NULL, e);
+    rc = rc == 0 ? redis_send(o->client, c.words, c.count, e) : rc;
+    rc = rc == 0 ? redis_ask(o->client, WORDS("DISCARD"), NULL, e) : rc;
+    return database_judge_error(&o->database, rc, e);
+}
+
 /* The failed rows are at fault if another row was accepted. An accepted removal does not show that
- * writing works. */
+ * writing works, nor an accepted write that removing works. */
 static int judge_failures(struct sending *s, struct error *e)
 {
     uint64_t sent[COMMAND_KINDS] = {0};
@@ -368,7 +370,9 @@ static int judge_failures(struct sending *s, struct error *e)
     enum command_kind kind = sent[COMMAND_PUT] > 0 ? COMMAND_PUT : COMMAND_REMOVAL;
     s->is_second = failed[kind] < sent[kind];
     if (s->is_second) {
-        return 0;
+        bool removes_none =
+            sent[COMMAND_REMOVAL] > 0 && failed[COMMAND_REMOVAL] == sent[COMMAND_REMOVAL];
+        return removes_none ? try_removal(s, e) : 0;
     }
     error_set(e, MILL_EIO, "%s", s->failures[0].reason);
     return database_blame_target(&s->output->database, s->first->manifest->epoch, e);
