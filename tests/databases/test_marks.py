@@ -36,6 +36,16 @@ def test_a_mark_that_is_ahead_or_behind_stops_the_job(place, kind):
     job.once("--fresh").exits(0).says("keeps the rows that it got before --fresh")
 
 
+def test_a_reload_to_another_server_does_not_call_its_override_idle(place):
+    target, job = logging(place, Sqlite)
+    running = job.add().start()
+    job.wait_for_log(running, target)
+    job.script('records:to_sqlite { file = "other.db", table = "log", create = true }')
+    place.run("reload", "--data", "data").exits(3).says("--publish-again sqlite:log")
+    place.run("reload", "--data", "data", "--publish-again", "sqlite:log").exits(0)
+    running.signal(signal.SIGTERM).wait().exits(0).says("keeps the rows").says_not("has no effect")
+
+
 @pytest.mark.parametrize("kind", ALL)
 def test_a_restore_lets_the_next_start_send_rows_again(place, kind):
     target, job = logging(place, kind)

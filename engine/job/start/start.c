@@ -136,7 +136,7 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     if (rc == 0 && is_again) {
         restored_release_targets(job);
     }
-    if (rc == 0) {
+    if (rc == 0 && job->options.mode.voice != MODE_SAYS_NOTHING) { /* a trial opens no output */
         report_unused_overrides(job);
     }
     if (rc == 0 && before == NULL) {
