@@ -1,13 +1,11 @@
 #include "runtime/run/publishing.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/lock.h"
-#include "base/log.h"
 #include "base/memory.h"
 #include "job/past/past.h"
 #include "pipeline/output/remote.h"
@@ -52,8 +50,7 @@ struct lane_view publishing_view(const struct publishing *p, const struct lane *
     };
 }
 
-/* @return NULL: no round runs */
-static struct publishing_thread *running(const struct publishing *p, uint32_t number)
+struct publishing_thread *publishing_running(const struct publishing *p, uint32_t number)
 {
     struct publishing_thread *t = number < p->thread_count ? p->threads[number] : NULL;
     return t != NULL && t->is_running ? t : NULL;
@@ -61,7 +58,7 @@ static struct publishing_thread *running(const struct publishing *p, uint32_t nu
 
 bool publishing_runs_for(const struct publishing *p, uint32_t number, int64_t time_us)
 {
-    const struct publishing_thread *t = running(p, number);
+    const struct publishing_thread *t = publishing_running(p, number);
     return t != NULL && clock_elapsed_us() - t->begun_us >= time_us;
 }
 
@@ -140,7 +137,7 @@ static void watch_lane(struct publishing *p, struct lane *l, const struct publis
 /* Make a lane ready for its thread. @param due_us  is lowered to when there is more to do */
 static int tend_lane(struct publishing *p, struct lane *l, int64_t *due_us, struct error *e)
 {
-    const struct publishing_thread *t = running(p, l->thread);
+    const struct publishing_thread *t = publishing_running(p, l->thread);
     struct lane_view v = publishing_view(p, l);
     if (v.batches == 0) {
         l->course.said_behind = l->course.said_full = false;
@@ -196,7 +193,8 @@ static void start_rounds(struct publishing *p, int64_t *due_us)
     struct publisher *publisher = &p->job->publisher;
     for (uint32_t i = 0; i < publisher->thread_count && !p->is_yielding; i++) {
         bool is_paused = i == PUBLISHER_FUNCTION_THREAD && p->pauses_functions;
-        if (running(p, i) == NULL && !is_paused && publisher_has_work(publisher, i, !p->is_held)) {
+        if (publishing_running(p, i) == NULL && !is_paused &&
+            publisher_has_work(publisher, i, !p->is_held)) {
             start_round(p, i);
             if (*p->is_awaited) {
                 lower(due_us, p->threads[i]->begun_us + SHORT_US);
@@ -352,7 +350,7 @@ bool publishing_is_trying(const struct publishing *p, int64_t since_us)
 {
     for (uint32_t i = 0; i < publishing_lane_count(p); i++) {
         const struct lane *l = publishing_lane(p, i);
-        const struct publishing_thread *t = running(p, l->thread);
+        const struct publishing_thread *t = publishing_running(p, l->thread);
         struct lane_view v = publishing_view(p, l);
         bool awaits_store = (v.needs_commit || v.is_unloaded) && !p->lacks_space;
         if (t != NULL ? t->begun_us > since_us : v.is_down && !v.is_resting && awaits_store) {
@@ -370,7 +368,7 @@ enum publishing_yield publishing_yield(struct publishing *p)
     p->is_yielding = !publishing_runs_for(p, PUBLISHER_FUNCTION_THREAD, SHORT_US);
     for (uint32_t i = 0; i < publishing_lane_count(p); i++) {
         struct lane *l = publishing_lane(p, i);
-        struct publishing_thread *t = running(p, l->thread);
+        struct publishing_thread *t = publishing_running(p, l->thread);
         if (t == NULL || !(p->is_yielding || l->thread == PUBLISHER_FUNCTION_THREAD)) {
             continue;
         }
@@ -431,71 +429,5 @@ void publishing_follow(struct publishing *p, struct job *job, bool is_held)
     uv_timer_stop(&p->timer);
     if (!is_held) { /* a script that is taking over may still be closed at once */
         publishing_start(p);
-    }
-}
-
-/* --- the end --- */
-
-void publishing_hurry(struct publishing *p)
-{
-    p->stop_us = clock_elapsed_us();
-    p->pauses_functions = p->is_yielding = false;
-    for (uint32_t i = 0; i < publishing_lane_count(p); i++) {
-        struct lane *l = publishing_lane(p, i);
-        if (l->course.retry_us - p->stop_us <= HANG_US && (l->remote != NULL || l->is_patient)) {
-            l->course.retry_us = p->stop_us;
-        }
-        LOCKED(&p->job->publisher.lock);
-        l->round.due_us = l->round.due_us == INT64_MAX ? INT64_MAX : 0;
-    }
-}
-
-bool publishing_is_hopeless(const struct publishing *p)
-{
-    bool is_hopeless = p->stop_us != 0;
-    for (uint32_t i = 0; i < publishing_lane_count(p) && is_hopeless; i++) {
-        const struct lane *l = publishing_lane(p, i);
-        struct lane_view v = publishing_view(p, l);
-        bool rests_long = v.is_resting && running(p, l->thread) == NULL &&
-                          l->course.retry_us - clock_elapsed_us() > HANG_US;
-        is_hopeless = v.batches == 0 || l->course.is_hopeless || rests_long ||
-                      publisher_awaits_other(&p->job->publisher, l);
-    }
-    return is_hopeless;
-}
-
-void publishing_drain(struct publishing *p)
-{
-    p->is_draining = true;
-    publishing_start(p);
-    bool was_said = p->said_waiting;
-    for (uint32_t i = 0; i < publishing_lane_count(p) && !was_said; i++) {
-        struct output_backlog b;
-        const struct lane *l = publishing_lane(p, i);
-        publisher_backlog(&p->job->publisher, i, &b);
-        if (b.is_down && b.rows > 0 && (l->remote != NULL || l->is_patient)) {
-            p->said_waiting = true;
-            log_warn("%s: %" PRIu64 " %s for it in the data directory%s", b.label, b.rows,
-                     b.rows == 1 ? "row waits" : "rows wait",
-                     p->stop_us != 0 ? ""
-                                     : "; all input is done, and the job ends when all rows are "
-                                       "published. Ctrl-C leaves them for the next start");
-        }
-    }
-}
-
-void publishing_end(struct publishing *p)
-{
-    p->is_over = true;
-    for (uint32_t i = 0; i < publishing_lane_count(p); i++) {
-        struct lane *l = publishing_lane(p, i);
-        struct lane_view v = publishing_view(p, l);
-        struct publishing_thread *t = running(p, l->thread);
-        if (l->remote != NULL && (v.batches == 0 || v.is_down || v.is_new)) {
-            atomic_store(&l->is_stopped, true);
-        }
-        if (t != NULL) {
-            atomic_store(&t->is_last, true);
-        }
     }
 }

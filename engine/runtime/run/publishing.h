@@ -72,7 +72,8 @@ bool publishing_holds_input(const struct publishing *p, uint64_t last_epoch);
 bool publishing_is_full(const struct publishing *p);
 /** Warn of outputs that are behind or full, once until they have caught up. */
 void publishing_say_behind(struct publishing *p, uint64_t last_epoch);
-/** Count the epochs from the oldest unpublished epoch up to last_epoch; 0: no epoch waits. */
+/** Count the epochs from the oldest unpublished epoch up to last_epoch; 0: no epoch waits. Where an
+ *  output goes on past rows that wait, only the epochs with such rows count. */
 uint64_t publishing_behind(struct publishing *p, uint64_t last_epoch);
 
 /** The wait clock has skipped `us`: shorten the waits of lanes that have failed. */

@@ -1,5 +1,6 @@
 /*
- * What publishing.c offers to publishing_pace.c. No other file includes this header.
+ * What publishing.c offers to publishing_pace.c and publishing_end.c. No other file includes this
+ * header.
  */
 #pragma once
 
@@ -37,5 +38,7 @@ struct lane *publishing_lane(const struct publishing *p, uint32_t index);
 /** Takes the publisher's lock. */
 struct lane_view publishing_view(const struct publishing *p, const struct lane *l);
 
+/** Returns the thread `number`, or NULL if it runs no round. */
+struct publishing_thread *publishing_running(const struct publishing *p, uint32_t number);
 /** Whether a round of the thread `number` is running, and has run for at least time_us. */
 bool publishing_runs_for(const struct publishing *p, uint32_t number, int64_t time_us);

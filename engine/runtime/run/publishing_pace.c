@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "runtime/run/publishing.h"
 #include "runtime/run/publishing_internal.h"
 
@@ -123,6 +124,11 @@ void publishing_say_behind(struct publishing *p, uint64_t last_epoch)
 
 uint64_t publishing_behind(struct publishing *p, uint64_t last_epoch)
 {
-    uint64_t oldest = publishing_is_open(p) ? publisher_oldest(&p->job->publisher) : 0;
-    return oldest > 0 ? last_epoch - oldest + 1 : 0;
+    uint64_t most = 0;
+    for (uint32_t i = 0; i < publishing_lane_count(p); i++) {
+        struct lane_view v = publishing_view(p, publishing_lane(p, i));
+        bool has_gaps = v.batches == 0 || v.held > 0;
+        most = max_u64(most, has_gaps ? v.batches : last_epoch - v.first_epoch + 1);
+    }
+    return most;
 }
