@@ -2,6 +2,8 @@
  * to_mqtt: each row becomes a message (sender.h). A broker keeps no mark, so after a kill the batch
  * is sent again.
  */
+#include "connectors/mqtt/loaded_rows.h"
+#include "connectors/mqtt/outlet.h"
 #include "connectors/mqtt/sender.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/output/row_view.h"
@@ -46,9 +48,7 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     struct mqtt *c = &sender_of(r)->client;
     mqtt_init(c, &r->base.graph->settings, r->is_stopped, -1);
     int rc = mqtt_dial(c, e);
-    rc = rc == 0 && settings_text(c->settings, "client_id") == NULL
-             ? mqtt_sender_log_in(sender_of(r), e)
-             : rc;
+    rc = rc == 0 && settings_text(c->settings, "client_id") == NULL ? mqtt_outlet_log_in(c, e) : rc;
     rc = mqtt_blame(c, rc, e);
     if (!c->is_logged_in) {
         mqtt_close(c);

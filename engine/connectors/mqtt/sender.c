@@ -3,26 +3,19 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "base/backoff.h"
 #include "base/clock.h"
-#include "base/hash.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "connectors/mqtt/filters.h"
-#include "pipeline/data/cell.h"
-#include "pipeline/data/msgpack.h"
+#include "connectors/mqtt/loaded_rows.h"
+#include "connectors/mqtt/outlet.h"
 #include "pipeline/output/kept_rows.h"
-#include "pipeline/output/outbox_rows.h"
 
-#define KEEP_ALIVE_S    60
-#define LOADED_BYTES    (256 * KIB)
-#define IN_FLIGHT_3_1_1 20
-#define STUCK_US        5000000
-#define SEARCH_US       1200000 /* more than the second by which limits count */
-#define PROBES_MAX      8       /* of one search */
-#define SEARCH_BITS     32768
-#define STEP_MS         50
-#define ROUND_MS        500
+#define STUCK_US   5000000
+#define SEARCH_US  1200000 /* more than the second by which limits count */
+#define PROBES_MAX 8       /* of one search */
+#define STEP_MS    50
+#define ROUND_MS   500
 
 enum warning {
     SAID_WAITING = 1,
@@ -39,11 +32,8 @@ struct attempt {
     const struct settings *settings;
     const struct publication *publication;
     struct kept_rows kept;
-    struct outbox_rows reader;
-    struct buffer bytes; /* of the loaded rows */
-    uint32_t count;      /* of the loaded rows */
-    uint32_t first;      /* the loaded rows before this one are settled */
-    struct mqtt_flight_item loaded[MQTT_FLIGHT_ROWS_MAX];
+    struct mqtt_loaded_rows loaded;
+    uint32_t first; /* the loaded rows before this one are settled or held */
     struct mqtt_flight flight;
     bool is_resumed; /* the last call has asked for later batches */
 };
@@ -53,37 +43,6 @@ static bool is_first_time(struct mqtt_sender *s, enum warning warning)
     bool is_first = (s->said & warning) == 0;
     s->said |= warning;
     return is_first;
-}
-
-/* --- connecting --- */
-
-int mqtt_sender_log_in(struct mqtt_sender *s, struct error *e)
-{
-    struct mqtt *c = &s->client;
-    char own_id[MQTT_CLIENT_ID_BYTES];
-    uint64_t random = (uint64_t)backoff_random() << 32;
-    mqtt_make_client_id(random ^ (uint64_t)clock_elapsed_us(), own_id);
-    const char *id = settings_text(c->settings, "client_id");
-    struct mqtt_login login = {.client_id = id != NULL ? id : own_id, .keep_alive_s = KEEP_ALIVE_S};
-    int rc = mqtt_log_in(c, login, e);
-    if (rc == 0 && settings_count(c->settings, "qos") > c->terms.qos_max) {
-        return error_set(e, MILL_EIO, "the broker takes at most qos = %u", c->terms.qos_max);
-    }
-    if (rc == 0 && settings_flag(c->settings, "retain") && !c->terms.has_retain) {
-        return error_set(e, MILL_EIO,
-                         "the broker does not support retained messages; remove retain = true");
-    }
-    return rc;
-}
-
-/* We send no pings between batches, so a broker that has hung up meanwhile is not a failure. */
-static void close_if_stale(struct mqtt *c)
-{
-    struct mqtt_packet unasked;
-    if (!c->is_logged_in || clock_elapsed_us() >= mqtt_ping_time_us(c) ||
-        mqtt_next(c, &unasked, &(struct error){0}) != 0) {
-        mqtt_close(c);
-    }
 }
 
 /* Waits for the next flight's turn, and connects if need be. */
@@ -99,59 +58,18 @@ static int get_ready(struct attempt *a, struct error *e)
         return remote_is_stopped(a->remote) ? MILL_ESTOPPED : 0;
     }
     int rc = mqtt_dial(c, e);
-    return mqtt_blame(c, rc == 0 ? mqtt_sender_log_in(a->s, e) : rc, e);
-}
-
-/* A broker of 3.1.1 cannot name its window. Beyond it, mosquitto confirms messages of QoS 2 and
- * drops them. A message of QoS 1 leaves the window with its one answer. */
-static uint32_t window_of(const struct attempt *a)
-{
-    uint32_t given = (uint32_t)settings_count_or_zero(a->settings, "in_flight_max");
-    uint32_t named = a->flight.qos == 0 ? MQTT_FLIGHT_ROWS_MAX : a->s->client.terms.receive_max;
-    if (named == 0 && given == 0) {
-        return a->flight.qos == 2 ? 1 : IN_FLIGHT_3_1_1;
-    }
-    return named == 0 || (given > 0 && given < named) ? given : named;
+    return mqtt_blame(c, rc == 0 ? mqtt_outlet_log_in(c, e) : rc, e);
 }
 
 /* --- rows --- */
-
-static bool read_string(struct slice row, size_t *at, struct slice *text)
-{
-    struct slice value = msgpack_next(row, at);
-    struct mill_cell cell = value.size == 0 ? (struct mill_cell){0} : cell_of_msgpack(value);
-    if (cell.kind == MILL_STRING) {
-        *text = (struct slice){cell.ptr, cell.len};
-    }
-    return cell.kind == MILL_STRING;
-}
-
-bool mqtt_row_read(struct slice row, struct slice *topic, struct slice *payload)
-{
-    uint32_t count = 0;
-    size_t at = msgpack_array_header(row.data, row.size, &count);
-    return at > 0 && read_string(row, &at, topic) && read_string(row, &at, payload);
-}
-
-static int read_item(struct slice row, struct mqtt_flight_item *item, struct error *e)
-{
-    return mqtt_row_read(row, &item->topic, &item->payload)
-               ? 0
-               : error_set(e, MILL_ECORRUPT, "a row that waits is damaged");
-}
-
-static struct mqtt_row_traits traits_of(const struct mqtt_flight_item *item)
-{
-    return (struct mqtt_row_traits){hash_bytes(item->topic.data, item->topic.size),
-                                    item->payload.size};
-}
 
 static void warn_if_read_back(struct attempt *a)
 {
     const char *filters = settings_text(a->settings, "read_back");
     struct slice list = {filters, filters == NULL ? 0 : strlen(filters)};
-    for (uint32_t i = 0; i < a->count && list.size > 0 && (a->s->said & SAID_READ_BACK) == 0; i++) {
-        struct slice topic = a->loaded[i].topic;
+    for (uint32_t i = 0; i < a->loaded.count && list.size > 0 && (a->s->said & SAID_READ_BACK) == 0;
+         i++) {
+        struct slice topic = a->loaded.items[i].topic;
         if (mqtt_filters_match(list, topic) && is_first_time(a->s, SAID_READ_BACK)) {
             log_warn("%s publishes to %.*s, and the job subscribes to that topic, so it may read "
                      "its own results again and again; publish outside the source's topics",
@@ -160,42 +78,14 @@ static void warn_if_read_back(struct attempt *a)
     }
 }
 
-/* Load the next rows that are not settled. */
-static int load(struct attempt *a, struct error *e)
-{
-    size_t ends[MQTT_FLIGHT_ROWS_MAX];
-    uint32_t count = 0;
-    struct slice row;
-    int rc = 0;
-    buffer_clear(&a->bytes);
-    while (rc == 0 && count < MQTT_FLIGHT_ROWS_MAX && a->bytes.size < LOADED_BYTES &&
-           a->reader.count < a->publication->manifest->row_count &&
-           (rc = outbox_rows_next(&a->reader, &row, e)) == 1) {
-        rc = 0;
-        if (!row_set_has(a->s->settled, a->reader.count - 1)) {
-            (void)!buffer_append(&a->bytes, row.data, row.size); /* else read_item fails */
-            a->loaded[count].row = a->reader.count - 1;
-            ends[count++] = a->bytes.size;
-        }
-    }
-    for (uint32_t i = 0; i < count && rc == 0; i++) {
-        size_t at = i == 0 ? 0 : ends[i - 1];
-        rc = read_item((struct slice){a->bytes.data + at, ends[i] - at}, &a->loaded[i], e);
-    }
-    a->count = rc == 0 ? count : 0;
-    a->first = 0;
-    warn_if_read_back(a);
-    return rc;
-}
-
 static bool is_held(const struct mqtt_sender *s, const struct mqtt_flight_item *item)
 {
-    return s->full.count > 0 && mqtt_full_topics_has(&s->full, traits_of(item).topic);
+    return s->full.count > 0 && held_keys_has(&s->full, mqtt_item_traits(item).topic);
 }
 
 static bool was_held(const struct mqtt_sender *s, const struct mqtt_flight_item *item)
 {
-    return s->full.count_before > 0 && mqtt_full_topics_had(&s->full, traits_of(item).topic);
+    return s->full.count_before > 0 && held_keys_had(&s->full, mqtt_item_traits(item).topic);
 }
 
 static bool can_go(const struct mqtt_sender *s, const struct mqtt_flight_item *item)
@@ -203,19 +93,27 @@ static bool can_go(const struct mqtt_sender *s, const struct mqtt_flight_item *i
     return !row_set_has(s->settled, item->row) && !is_held(s, item);
 }
 
-/* Move `first` to the first row that can go. @return 1; 0: there is none; or an error */
+/* Move `first` to the first row that can go, and settle the witnesses before it.
+ * @return 1; 0: no row of the batch can go; or an error */
 static int find_first(struct attempt *a, struct error *e)
 {
+    struct mqtt_sender *s = a->s;
     int rc = 0;
     do {
-        while (a->first < a->count && !can_go(a->s, &a->loaded[a->first])) {
-            a->first++;
+        for (; a->first < a->loaded.count; a->first++) {
+            const struct mqtt_flight_item *item = &a->loaded.items[a->first];
+            if (!can_go(s, item)) {
+                continue;
+            }
+            if (!mqtt_witnesses_remove(&s->witnesses, s->epoch, item->row)) {
+                return 1;
+            }
+            row_set_add(s->settled, item->row);
         }
-        if (a->first < a->count) {
-            return 1;
-        }
-        rc = load(a, e);
-    } while (rc == 0 && a->count > 0);
+        rc = mqtt_loaded_rows_next(&a->loaded, a->publication->manifest, s->settled, e);
+        a->first = 0;
+        warn_if_read_back(a);
+    } while (rc == 0 && a->loaded.count > 0);
     return rc;
 }
 
@@ -236,7 +134,7 @@ static int keep(struct attempt *a, const struct mqtt_flight_item *item, const ch
 static int keep_culprit(struct attempt *a, uint8_t reason, struct error *e)
 {
     mqtt_pace_resume(&a->s->pace);
-    return keep(a, &a->loaded[a->first],
+    return keep(a, &a->loaded.items[a->first],
                 reason != 0 ? mqtt_reason_text(reason)
                             : "the broker closes the connection for it; check its access rules, "
                               "and its limit on the size of messages",
@@ -249,16 +147,19 @@ static void fill_flight(struct attempt *a)
 {
     struct mqtt_sender *s = a->s;
     struct mqtt_flight *f = &a->flight;
-    uint32_t max = mqtt_pace_rows_max(&s->pace, window_of(a));
+    uint32_t max = mqtt_pace_rows_max(&s->pace, mqtt_outlet_window(&s->client, f->qos));
     f->count = 0;
-    for (uint32_t i = a->first; i < a->count && f->count < max; i++) {
-        if (!can_go(s, &a->loaded[i])) {
+    for (uint32_t i = a->first; i < a->loaded.count && f->count < max; i++) {
+        if (!can_go(s, &a->loaded.items[i])) {
             continue;
         }
-        bool is_trusted = !was_held(s, &a->loaded[i]) &&
-                          mqtt_culprits_trusts(&s->culprits, traits_of(&a->loaded[i]));
+        if (mqtt_witnesses_have(&s->witnesses, s->epoch, a->loaded.items[i].row)) {
+            return; /* the rows before it decide whether it is sent again */
+        }
+        bool is_trusted = !was_held(s, &a->loaded.items[i]) &&
+                          mqtt_culprits_trusts(&s->culprits, mqtt_item_traits(&a->loaded.items[i]));
         if (is_trusted || f->count == 0) {
-            f->items[f->count++] = a->loaded[i];
+            f->items[f->count++] = a->loaded.items[i];
         }
         max = is_trusted ? max : 0;
     }
@@ -320,7 +221,10 @@ static int settle_flight(struct attempt *a, uint32_t *waiting, struct error *e)
             *waiting = *waiting < i ? *waiting : i;
         } else if (!must_repeat(a, i, *waiting)) {
             row_set_add(s->settled, item->row);
-            mqtt_culprits_taken(&s->culprits, traits_of(item), false);
+            struct mqtt_row_traits traits = mqtt_item_traits(item);
+            mqtt_culprits_taken(&s->culprits, traits, false);
+            mqtt_witnesses_note_taken(&s->witnesses,
+                                      (struct mqtt_witness){s->epoch, item->row, traits.topic});
             taken++;
         }
     }
@@ -335,14 +239,8 @@ static int settle_flight(struct attempt *a, uint32_t *waiting, struct error *e)
 
 static bool is_settled(const struct mqtt_sender *s, const struct manifest *m, uint64_t row)
 {
-    uint64_t epoch = m->epoch;
-    bool is_found = epoch == s->epoch
-                        ? row_set_has(s->settled, row)
-                        : row / 8 < m->left.size && row_set_has((const uint8_t *)m->left.data, row);
-    for (uint32_t i = 0; i < MQTT_WITNESSES_MAX && !is_found && epoch != s->epoch; i++) {
-        is_found = s->witnesses[i].epoch == epoch && s->witnesses[i].row == row;
-    }
-    return is_found;
+    return (m->epoch == s->epoch ? row_set_has(s->settled, row) : round_has_settled(m, row)) ||
+           mqtt_witnesses_have(&s->witnesses, m->epoch, row);
 }
 
 /* Send a later row ahead of its turn. A retained row is sent in its turn too, since it may have
@@ -358,38 +256,22 @@ static int probe(struct attempt *a, const struct mqtt_flight_item *item, uint64_
     if (rc != 0 || a->flight.items[0].outcome != MQTT_TAKEN) {
         return rc;
     }
-    mqtt_culprits_taken(&s->culprits, traits_of(item), true);
+    struct mqtt_row_traits traits = mqtt_item_traits(item);
+    mqtt_culprits_taken(&s->culprits, traits, true);
     if (!a->flight.is_retained) {
         row_counts_add_sent(&a->remote->counts, a->remote->base.graph, 1);
-        if (epoch == s->epoch) {
-            row_set_add(s->settled, item->row);
-        } else {
-            s->witnesses[s->witness_count++ % MQTT_WITNESSES_MAX] =
-                (struct mqtt_witness){epoch, item->row};
-        }
+        mqtt_witnesses_add(&s->witnesses, (struct mqtt_witness){epoch, item->row, traits.topic});
     }
     return 0;
 }
 
-/* Candidates are the first row of each other topic, which overtakes none of its topic, and in the
- * suspect's topic the first row of each order of size. */
-static bool is_candidate(uint8_t *seen, struct mqtt_row_traits row, uint64_t suspect_topic)
-{
-    uint64_t order = row.topic == suspect_topic ? (uint64_t)__builtin_clzll(row.size | 1) : 0;
-    uint64_t bit = (row.topic + order) % SEARCH_BITS;
-    bool is_new = !row_set_has(seen, bit);
-    row_set_add(seen, bit);
-    return is_new;
-}
-
 /* Probe some of the candidates among the rows that wait. The next search takes the next ones.
- * @param is_complete  out: there are no others */
+ * @param is_complete  out: the rows have no other candidates */
 static int search_witness(struct attempt *a, bool *is_complete, struct error *e)
 {
     struct mqtt_sender *s = a->s;
-    const struct mqtt_flight_item *suspect = &a->loaded[a->first];
-    uint64_t topic = traits_of(suspect).topic;
-    uint8_t seen[SEARCH_BITS / 8] = {0};
+    const struct mqtt_flight_item *suspect = &a->loaded.items[a->first];
+    struct mqtt_candidates candidates = {.suspect_topic = mqtt_item_traits(suspect).topic};
     uint32_t found = 0;
     struct outbox_rows rows;
     struct slice row;
@@ -398,10 +280,10 @@ static int search_witness(struct attempt *a, bool *is_complete, struct error *e)
            (rc = outbox_rows_next(&rows, &row, e)) == 1) {
         struct mqtt_flight_item item = {.row = rows.count - 1};
         uint64_t epoch = rows.publication->manifest->epoch;
-        rc = read_item(row, &item, e);
+        rc = mqtt_item_read(row, &item, e);
         if (rc == 0 && !is_settled(s, rows.publication->manifest, item.row) && !is_held(s, &item) &&
             !(epoch == s->epoch && item.row == suspect->row) &&
-            is_candidate(seen, traits_of(&item), topic) && found++ >= s->passed) {
+            mqtt_candidates_add(&candidates, mqtt_item_traits(&item)) && found++ >= s->passed) {
             rc = probe(a, &item, epoch, e);
         }
     }
@@ -430,7 +312,7 @@ static int examine_suspect(struct attempt *a, struct error *e)
     int rc = search_witness(a, &is_complete, e);
     s->pace.next_us = next_us;
     if (rc == 0 && is_last_look && is_complete && !s->culprits.has_witness &&
-        mqtt_culprits_guess(&s->culprits, traits_of(&a->loaded[a->first]))) {
+        mqtt_culprits_guess(&s->culprits, mqtt_item_traits(&a->loaded.items[a->first]))) {
         return keep_culprit(a, 0, e);
     }
     return rc;
@@ -448,7 +330,7 @@ static int check_stuck(struct attempt *a, const struct error *why, struct error 
     if (wait_max_us > 0 && stuck_us >= wait_max_us) {
         OWNED char *reason = text_format("not taken within max_wait: %s", why->message);
         int rc = find_first(a, e);
-        return rc == 1 ? keep(a, &a->loaded[a->first], reason, e) : rc;
+        return rc == 1 ? keep(a, &a->loaded.items[a->first], reason, e) : rc;
     }
     if (stuck_us < STUCK_US || s->culprits.has_witness) {
         return 0;
@@ -469,7 +351,7 @@ static bool hold_topic(struct attempt *a, const struct mqtt_flight_item *item,
         !(is_stuck || was_held(s, item))) {
         return false;
     }
-    mqtt_full_topics_add(&s->full, traits_of(item).topic);
+    held_keys_add(&s->full, mqtt_item_traits(item).topic);
     snprintf(s->rest.reason, sizeof s->rest.reason,
              "%.400s (with max_wait, rows that wait are set aside)", why->message);
     if (is_first_time(s, SAID_FULL)) {
@@ -487,16 +369,20 @@ static int take_setback(struct attempt *a, uint32_t waiting, struct error *why, 
     const struct mqtt_flight *f = &a->flight;
     const char *label = a->remote->base.graph->label;
     bool is_suspect = f->ending == MQTT_HUNG_UP && f->count == 1;
-    if (is_suspect && mqtt_culprits_hung_up(&s->culprits, traits_of(&f->items[0]),
+    if (is_suspect && mqtt_culprits_hung_up(&s->culprits, mqtt_item_traits(&f->items[0]),
                                             f->reason == MQTT_NOT_AUTHORIZED, clock_elapsed_us())) {
         return keep_culprit(a, f->reason, e);
     }
     if (f->ending == MQTT_ANSWERED) {
         error_set(why, MILL_EDOWN, "%s: the broker takes no messages now: %s",
                   s->client.address.shown, mqtt_reason_text(f->items[waiting].reason));
-        if (hold_topic(a, &f->items[waiting], why)) {
-            return 0;
+    }
+    bool is_about_row = f->ending == MQTT_ANSWERED || (f->ending == MQTT_DROPPED && f->count == 1);
+    if (is_about_row && hold_topic(a, &f->items[waiting], why)) {
+        if (f->ending == MQTT_DROPPED) { /* the answer may only be late, so the timeout grows */
+            mqtt_pace_set_back(&s->pace, true, clock_elapsed_us());
         }
+        return 0;
     }
     if (f->ending == MQTT_HUNG_UP && is_first_time(s, SAID_LOST)) {
         log_warn("%s: %s; unacknowledged messages are sent again", label, why->message);
@@ -524,7 +410,7 @@ static int note_outage(struct mqtt_sender *s, int rc)
 static int send_next(struct attempt *a, struct error *e)
 {
     struct mqtt_sender *s = a->s;
-    if (mqtt_culprits_is_barred(&s->culprits, traits_of(&a->loaded[a->first]),
+    if (mqtt_culprits_is_barred(&s->culprits, mqtt_item_traits(&a->loaded.items[a->first]),
                                 clock_elapsed_us())) {
         return keep_culprit(a, 0, e);
     }
@@ -557,30 +443,14 @@ static void begin_batch(struct mqtt_sender *s, const struct manifest *m)
     mqtt_sender_deinit(s);
     mqtt_culprits_forget(&s->culprits);
     s->epoch = m->epoch;
-    s->settled = memory_zero(m->row_count / 8 + 1, 1);
-    if (m->left.size == m->row_count / 8 + 1) {
-        memcpy(s->settled, m->left.data, m->left.size);
-    }
-    for (uint32_t i = 0; i < MQTT_WITNESSES_MAX; i++) {
-        if (s->witnesses[i].epoch == m->epoch && s->witnesses[i].row < m->row_count) {
-            row_set_add(s->settled, s->witnesses[i].row);
-        }
-    }
+    s->settled = round_read_settled(m);
 }
 
 static void note_rest(struct mqtt_sender *s, const struct manifest *m)
 {
-    size_t size = m->row_count / 8 + 1;
-    uint64_t settled = 0;
-    for (size_t i = 0; i < size; i++) {
-        settled += (uint64_t)__builtin_popcount(s->settled[i]);
-    }
-    buffer_clear(&s->rest.left);
-    (void)!buffer_append(&s->rest.left, s->settled, size);
-    s->rest.has_changed = settled > m->settled_count;
-    s->rest.ends_round = s->rest.is_retry && mqtt_full_topics_are_as_before(&s->full);
+    round_note_settled(&s->rest, m, s->settled);
+    s->rest.ends_round = s->rest.is_retry && held_keys_are_as_before(&s->full);
     s->rest.pause_ms = ROUND_MS;
-    s->rest.left_count = m->row_count - settled;
 }
 
 int mqtt_sender_send(struct mqtt_sender *s, struct remote *r, const struct publication *p,
@@ -593,7 +463,7 @@ int mqtt_sender_send(struct mqtt_sender *s, struct remote *r, const struct publi
         .settings = settings,
         .publication = p,
         .kept.remote = r,
-        .bytes.max = s->client.out.max,
+        .loaded.bytes.max = s->client.out.max,
         .flight = {.qos = (uint8_t)settings_count(settings, "qos"),
                    .is_retained = settings_flag(settings, "retain")},
         .is_resumed = r->wants_later_rows,
@@ -601,19 +471,18 @@ int mqtt_sender_send(struct mqtt_sender *s, struct remote *r, const struct publi
     if (s->settled == NULL || s->epoch != p->manifest->epoch) {
         begin_batch(s, p->manifest);
     }
-    mqtt_full_topics_visit(&s->full, p->manifest->epoch);
+    held_keys_visit(&s->full, p->manifest->epoch);
     s->pace.rate = (uint32_t)settings_count_or_zero(settings, "rate");
     r->wants_later_rows = false;
-    close_if_stale(&s->client);
-    int rc = outbox_rows_open(&a.reader, p, e);
+    mqtt_outlet_close_if_stale(&s->client);
+    int rc = outbox_rows_open(&a.loaded.reader, p, e);
     while (rc == 0 && (rc = find_first(&a, e)) == 1) {
         rc = send_next(&a, e);
     }
     if (rc == 0) {
         error_clear(e);
     }
-    outbox_rows_close(&a.reader);
-    buffer_deinit(&a.bytes);
+    mqtt_loaded_rows_close(&a.loaded);
     int kept_rc = kept_rows_finish(&a.kept, e);
     if (kept_rc == 0) {
         note_rest(s, p->manifest);

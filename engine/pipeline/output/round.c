@@ -8,7 +8,39 @@
 #include "base/memory.h"
 #include "base/min_max.h"
 #include "base/wait_clock.h"
+#include "pipeline/output/outbox_rows.h"
 #include "pipeline/output/publish_commit.h"
+
+static size_t set_size(const struct manifest *m)
+{
+    return m->row_count / 8 + 1;
+}
+
+uint8_t *round_read_settled(const struct manifest *m)
+{
+    uint8_t *settled = memory_zero(set_size(m), 1);
+    if (m->left.size == set_size(m)) {
+        memcpy(settled, m->left.data, m->left.size);
+    }
+    return settled;
+}
+
+bool round_has_settled(const struct manifest *m, uint64_t row)
+{
+    return m->left.size == set_size(m) && row_set_has((const uint8_t *)m->left.data, row);
+}
+
+void round_note_settled(struct remote_rest *rest, const struct manifest *m, const uint8_t *settled)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < set_size(m); i++) {
+        count += (uint64_t)__builtin_popcount(settled[i]);
+    }
+    buffer_clear(&rest->left);
+    (void)!buffer_append(&rest->left, settled, set_size(m));
+    rest->has_changed = count > m->settled_count;
+    rest->left_count = m->row_count - count;
+}
 
 void round_before_attempt(struct lane *l)
 {

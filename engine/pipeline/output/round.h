@@ -31,6 +31,17 @@ struct remote_rest {
     char reason[BACKLOG_REASON_BYTES]; /**< why rows wait */
 };
 
+/* --- for a kind whose manifest.left has a bit for each row that is settled --- */
+
+/** Returns the set of a manifest's settled rows. @owns the caller: memory_free */
+uint8_t *round_read_settled(const struct manifest *m);
+/** Whether an earlier attempt has settled a row. */
+bool round_has_settled(const struct manifest *m, uint64_t row);
+/** Sets `left`, `left_count` and `has_changed` from such a set. */
+void round_note_settled(struct remote_rest *rest, const struct manifest *m, const uint8_t *settled);
+
+/* --- for the publisher --- */
+
 /** Call this before an attempt of a lane whose remote has a `rest`. */
 void round_before_attempt(struct lane *l);
 /** Stores what the attempt has left of its manifest. @return whether the lane has passed it */

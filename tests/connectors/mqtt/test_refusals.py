@@ -146,9 +146,12 @@ def test_a_row_that_overtakes_is_named_or_with_retain_repeated(place: Place, ret
     check_equal("max_in_flight = 1" in said, retain == "false", said)
 
 
-def test_a_full_topic_holds_back_no_other_and_a_restart_repeats_nothing(place: Place) -> None:
-    broker = Scripted(lambda row: 0x97 if row[0] == "t" else TAKE)
-    test_writing.write(place, broker, f"{AS_TOPIC}, max_in_flight = 1", rows=["u 0", "t 0", "u 1", "t 1"])
+@pytest.mark.parametrize("answer", [0x97, SILENCE])
+def test_a_full_topic_holds_back_no_other_and_a_restart_repeats_nothing(place: Place,
+                                                                        answer: int) -> None:
+    broker = Scripted(lambda row: answer if row[0] == "t" else TAKE)
+    options = f"{AS_TOPIC}, max_in_flight = 1" + ", version = '3.1.1'" * (answer == SILENCE)
+    test_writing.write(place, broker, options, rows=["u 0", "t 0", "u 1", "t 1"])
     running = place.start("run", "job.lua")
     wait_until(lambda: "u 1" in broker.taken, "a later row of the batch")
     place.write("in/b", '"t 2"\n"u 2"\n')
@@ -247,6 +250,24 @@ def test_a_row_of_a_later_batch_shows_that_the_first_is_forbidden(place: Place) 
     wait_until(lambda: "ok 2" in broker.taken, "the last row")
     running.signal(signal.SIGTERM).wait().exits(0)
     check_equal((broker.taken, kept(place)), (["ok 1", "ok 2"], ["no", "no"]), "taken and kept")
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_probe_that_has_passed_a_good_row_comes_last_too(place: Place, restarts: bool) -> None:
+    def decide(row: str) -> int:
+        if row == old and broker.taken and restarts and not is_restarted.is_set():
+            return 0x97
+        return TAKE if row == new or broker.taken else HANG_UP
+    old, new, is_restarted = "t " + "x" * 100, "t 1", threading.Event()
+    broker = Scripted(decide)
+    test_writing.write(place, broker, AS_TOPIC, rows=[old, new])
+    if restarts:
+        running = place.start("run", "job.lua")
+        running.wait_for_text("other topics go on")
+        running.signal(signal.SIGTERM).wait().exits(1)
+        is_restarted.set()
+    place.run("run", "--once", "job.lua").exits(0)
+    check_equal(broker.taken, [new, old, new], "the rows")
 
 
 @pytest.mark.parametrize("form", ["t {}", "t/{}"])
