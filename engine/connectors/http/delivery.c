@@ -157,7 +157,9 @@ static int post_rows(struct attempt *a, uint64_t first, uint64_t count, struct e
     int rc = 0;
     do {
         struct request_range range = {first, count, a->d->settled, a->poster->too_large};
-        rc = request_fill(&a->request, &range, e);
+        do {
+            rc = request_fill(&a->request, &range, e);
+        } while (rc == 0 && busy_documents_hold_back(&a->d->busy, &a->request, a->d->settled));
         if (rc != 0 || body->row_count == 0) {
             return rc;
         }
@@ -261,6 +263,10 @@ static int send_range(struct attempt *a, struct halving_step step, struct error 
         OWNED struct bulk_item *items = memory_alloc(count * sizeof *items);
         rc = read_items(a, items, count, e);
         rc = rc == 0 ? settle_items(a, items, count, &outcome, e) : rc;
+        if (rc == MILL_EDOWN && a->remote->rest != NULL &&
+            busy_documents_put_off(&d->busy, &a->request, items, d->settled, e)) {
+            return 0; /* the next step has the range's other rows */
+        }
     } else if (rc == 0 && count > 0) {
         note_taken(a, count);
     }
@@ -333,6 +339,9 @@ static int probe_later_row(struct attempt *a, const struct publication *p, uint6
 {
     struct delivery *d = a->d;
     uint64_t epoch = p->manifest->epoch;
+    if (round_has_settled(p->manifest, row)) {
+        return 0;
+    }
     for (uint32_t i = 0; i < d->ahead_count; i++) {
         if (d->ahead[i].epoch == epoch && d->ahead[i].first == row) {
             return 0;
@@ -460,7 +469,8 @@ static void begin(struct attempt *a)
     struct delivery *d = a->d;
     const struct manifest *m = a->publication->manifest;
     memory_free(d->settled);
-    d->settled = memory_zero(m->row_count / 8 + 1, 1);
+    d->settled = round_read_settled(m);
+    busy_documents_begin(&d->busy);
     d->epoch = m->epoch;
     d->has_taken = d->is_guessing = false;
     d->stuck_since_us = 0;
@@ -535,13 +545,17 @@ int delivery_send(struct delivery *d, struct poster *poster, const struct public
     if (d->epoch != p->manifest->epoch) {
         begin(&a);
     }
+    held_keys_visit(&d->busy.held, d->epoch);
     rc = request_open(&a.request, p, e);
     rc = rc == 0 ? send_all(&a, e) : rc;
     request_close(&a.request);
     buffer_deinit(&a.answer);
     int kept_rc = kept_rows_finish(&a.kept, e);
-    if (kept_rc != 0) {
-        d->epoch = 0; /* start over: the copy of skipped rows may be lost */
+    if (kept_rc == 0 && remote->rest != NULL) {
+        busy_documents_end(&d->busy, p->manifest, d->settled);
+    }
+    if (kept_rc != 0 || d->busy.waiting != NULL) {
+        d->epoch = 0; /* start over: the copy of skipped rows may be lost, or a round begins */
     }
     return kept_rc != 0 ? kept_rc : rc;
 }
@@ -550,4 +564,5 @@ void delivery_deinit(struct delivery *d)
 {
     memory_free(d->settled);
     memory_free(d->ahead);
+    busy_documents_deinit(&d->busy);
 }

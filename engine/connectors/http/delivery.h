@@ -9,6 +9,7 @@
  */
 #pragma once
 
+#include "connectors/http/busy_documents.h"
 #include "connectors/http/crashes.h"
 #include "connectors/http/poster.h"
 #include "pipeline/output/halving.h"
@@ -16,7 +17,7 @@
 /** Which rows the server has taken. This survives failures. A zeroed struct is a valid start. */
 struct delivery {
     uint64_t epoch;   /* that is being sent */
-    uint8_t *settled; /* a set of its rows that need no further request */
+    uint8_t *settled; /* a set of its rows that need no further request in this round */
     uint64_t base;    /* the row that is 0 for the halving */
     struct halving halving;
     int64_t stuck_since_us; /* 0: the last request was taken */
@@ -28,6 +29,7 @@ struct delivery {
     bool has_guessed;       /* rows were so skipped, and no row was taken since */
     struct error refusal;   /* the last refusal that was not of a probe */
     struct crashes crashes;
+    struct busy_documents busy;
     struct row_span *ahead; /* single rows of later epochs that probes have delivered */
     uint32_t ahead_count;
     uint32_t ahead_capacity;

@@ -52,6 +52,9 @@ static int open_output(struct output *o, struct error *e)
 {
     struct http_output *h = (struct http_output *)o;
     h->poster.remote = &h->remote;
+    buffer_init(&h->delivery.busy.rest.left, SIZE_MAX / 2);
+    bool has_rounds = settings_flag(&o->graph->settings, "is_bulk") && o->env->share == NULL;
+    h->remote.rest = has_rounds ? &h->delivery.busy.rest : NULL;
     int rc = remote_open(o, e);
     rc = rc == 0 ? read_count(h, e) : rc;
     h->stored = h->in_batch = h->row_count;

@@ -2,8 +2,10 @@
 do in such cases."""
 import collections
 import json
+import re
 import signal
 import time
+import urllib.request
 
 import pytest
 
@@ -253,6 +255,35 @@ def test_to_http_does_not_overwrite_a_document_with_an_older_one(place):
         place.run(*ONCE).exits(0)
     check_equal(index.documents, {"a": "a2", "b": "b2"}, "documents")
     check_equal(index.requests[1:], [["b1", "b2"]], "repeats")
+
+
+@pytest.mark.parametrize("has_key", [True, False])
+@pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])
+def test_a_busy_document_holds_back_only_its_key(place, has_key, end):
+    def fail(_, value):
+        if value in busy:
+            return 503, "unavailable_shards_exception"
+        return stored.append(value)
+
+    def unpublished():
+        url = re.search(r"http://[\d.:]+", running.err())[0] + "/metrics"
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as answer:
+            return int(re.search(rb"\ntidemill_unpublished_epochs\S* (\d+)", answer.read())[1])
+    busy, stored = {"a1"}, []
+    index, lines = Index(fail), write_lines(place, ["a1", "b1", "a2", *(f"c{n}" for n in range(9))])
+    with serve(index) as server:
+        key = ", key = function(l) return l:sub(1, 1) end" * has_key
+        write_job(place, server, "format = 'elastic'" + key, 2, "batch = '20ms'")
+        running = place.start("run", "--http", "127.0.0.1:0", "job.lua")
+        wait_until(lambda: "c8" in stored, "the last batch")
+        wait_until(lambda: unpublished() == 1 + has_key, "only batches with waiting rows count")
+        check(b"unavailable_shards_exception" in place.run("why", "job").out, "why is silent")
+        running.signal(end).wait(may_die=True).says("the others go on")
+        busy.clear()
+        place.run(*ONCE).exits(0)
+    check_equal(sorted(index.documents.values()), ["a2", "b1", "c8"] if has_key else sorted(lines),
+                "documents")
+    check(end == signal.SIGKILL or sorted(stored) == sorted(lines), "repeats: {}", stored)
 
 
 def loki_times(server):
