@@ -120,7 +120,7 @@ function Client:address(to)
    return outcome
 end
 
---- Send a mail to those recipients that the server accepts. If there are none, the transaction
+--- Send a mail to those recipients that the server accepts. If it accepts none, the transaction
 --- stays open.
 ---@param from string
 ---@param to string[]
