@@ -1,4 +1,4 @@
-/* The query of a mill.table. */
+/* The query of a mill.table, and the types of any query's columns. */
 #include "connectors/postgres/result_forms.h"
 #include "pipeline/client/lookup/query_ops.h"
 
@@ -35,4 +35,18 @@ static int read_query(const struct settings *settings, const atomic_bool *is_sto
     return rc;
 }
 
-const struct query_ops query_postgres = {.server = "postgres", .read = read_query};
+static int list_reformed(const struct settings *settings, struct texts *into, struct error *e)
+{
+    struct postgres *p = NULL;
+    OWNED char *parameters = NULL;
+    OWNED_TEXTS columns = {0};
+    int rc = postgres_open(&p, settings, NULL, e);
+    rc = rc == 0 ? postgres_describe(p, settings_text(settings, "query"), &parameters, &columns, e)
+                 : rc;
+    postgres_close(p);
+    result_forms_list_reformed(&columns, into);
+    return rc;
+}
+
+const struct query_ops query_postgres = {
+    .server = "postgres", .read = read_query, .list_reformed = list_reformed};

@@ -8,6 +8,16 @@
 
 #define OID_OF_EXTENSIONS 16384 /* the least that a type outside of the server's own can have */
 
+static bool is_money(uint32_t oid)
+{
+    return oid == PG_OID_MONEY || oid == PG_OID_MONEY_ARRAY;
+}
+
+static bool is_char(uint32_t oid)
+{
+    return oid == PG_OID_CHAR || oid == PG_OID_CHAR_ARRAY;
+}
+
 static bool has_columns(const struct result_forms *f, const struct texts *columns)
 {
     bool has = f->oids != NULL && f->columns.count == columns->count;
@@ -30,8 +40,8 @@ static int check_case(struct postgres *p, const char *name, const char *oid, str
     int rc = postgres_run(p, "SELECT 1 FROM pg_type WHERE oid = $1 AND typname ~ '^_?citext$'",
                           &oid, 1, &v, e);
     if (v.count > 0) {
-        warn(name, "citext, but as a key in the job, its case matters",
-             "For a key, select lower() of it; to keep the case, cast it to text");
+        warn(name, "citext, but its case matters in the job",
+             "For a key or a comparison, select lower() of it; to keep the case, cast it to text");
     }
     return rc;
 }
@@ -49,18 +59,17 @@ static int take_column(struct result_forms *f, struct postgres *p, size_t column
     const char *name = f->columns.items[2 * column];
     const char *text = f->columns.items[2 * column + 1];
     uint32_t oid = f->oids[column] = (uint32_t)strtoul(text, NULL, 10);
-    bool is_money = oid == PG_OID_MONEY || oid == PG_OID_MONEY_ARRAY;
-    bool is_char = oid == PG_OID_CHAR || oid == PG_OID_CHAR_ARRAY;
     bool is_numeric = oid == PG_OID_NUMERIC || oid == PG_OID_NUMERIC_ARRAY;
-    f->changes_rows = f->changes_rows || (f->style.keeps_values && (is_money || is_char)) ||
+    f->changes_rows = f->changes_rows ||
+                      (f->style.keeps_values && (is_money(oid) || is_char(oid))) ||
                       (f->style.marks_decimals && is_numeric);
-    if (is_char && !f->style.keeps_values) {
+    if (is_char(oid) && !f->style.keeps_values) {
         warn(name, "char(n), so its values end in blanks, which PostgreSQL ignores",
              "Cast it to text, or write require \"tidemill.v2\"");
-    } else if (is_money && !f->style.keeps_values) {
+    } else if (is_money(oid) && !f->style.keeps_values) {
         warn(name, "money, so its values are texts with a currency",
              "Cast it to numeric, or write require \"tidemill.v2\"");
-    } else if (is_money) {
+    } else if (is_money(oid)) {
         return read_money_digits(f, p, e);
     }
     return oid >= OID_OF_EXTENSIONS ? check_case(p, name, text, e) : 0;
@@ -85,6 +94,17 @@ int result_forms_find(struct result_forms *f, struct postgres *p, struct texts *
         result_forms_deinit(f);
     }
     return rc;
+}
+
+void result_forms_list_reformed(const struct texts *columns, struct texts *into)
+{
+    for (uint32_t i = 0; i + 1 < columns->count; i += 2) {
+        uint32_t oid = (uint32_t)strtoul(columns->items[i + 1], NULL, 10);
+        if (is_money(oid) || is_char(oid)) {
+            texts_add(into, memory_text(columns->items[i]));
+            texts_add(into, memory_text(is_money(oid) ? "money" : "char(n)"));
+        }
+    }
 }
 
 void result_forms_deinit(struct result_forms *f)

@@ -27,6 +27,9 @@ int result_forms_find(struct result_forms *f, struct postgres *p, struct texts *
                       struct error *e);
 void result_forms_deinit(struct result_forms *f);
 
+/** As query_ops.list_reformed. @param columns  of postgres_describe */
+void result_forms_list_reformed(const struct texts *columns, struct texts *into);
+
 /** Give a row, or a list of rows, its forms. @return `json`, or the text of `scratch` */
 struct slice result_forms_of(const struct result_forms *f, struct slice json,
                              struct buffer *scratch);

@@ -27,33 +27,25 @@ static bool is_empty_string(const struct key_element *part)
     return part->type == KEY_IS_STRING && part->string.size == 0;
 }
 
+static bool has_word(struct slice text, const char *word)
+{
+    return memmem(text.data, text.size, word, strlen(word)) != NULL;
+}
+
 /* Whether a text may have another form in v2, if it is of a column: by its case, its padding, or
- * because it is money. */
+ * because it is money or an interval. */
 static bool may_be_converted(const struct key_element *part)
 {
     struct slice text = part->type == KEY_IS_STRING ? part->string : (struct slice){"", 0};
-    bool may = text.size > 0 && text.data[text.size - 1] == ' ';
+    bool may = (text.size > 0 && text.data[text.size - 1] == ' ') || has_word(text, " mon") ||
+               has_word(text, " year");
     for (const char *c = text.data; c < text.data + text.size && !may; c++) {
-        may = (*c >= 'A' && *c <= 'Z') || *c == '$' || (uint8_t)*c >= 0x80;
+        may = (*c >= 'A' && *c <= 'Z') || *c == '$' || *c == ':' || (uint8_t)*c >= 0x80;
     }
     return may;
 }
 
-/* Whether a text may be a char(n) or money of a query, which has the database's own locale. */
-static bool may_be_queried(const struct key_element *part)
-{
-    struct slice text = part->type == KEY_IS_STRING ? part->string : (struct slice){"", 0};
-    bool has_digit = false;
-    bool has_sign = false;
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t c = (uint8_t)text.data[i];
-        has_sign = has_sign || c == '$' || c >= 0x80 || (has_digit && (c == '.' || c == ','));
-        has_digit = has_digit || (c >= '0' && c <= '9');
-    }
-    return (has_digit && has_sign) || (text.size > 0 && text.data[text.size - 1] == ' ');
-}
-
-static void raise_verdict(struct lineage_change *c, enum lineage_verdict verdict, const char *what)
+void readings_raise(struct lineage_change *c, enum lineage_verdict verdict, const char *what)
 {
     if (verdict > c->verdict) {
         OWNED char *earlier = c->what;
@@ -76,28 +68,24 @@ static void compare_key_forms(struct store *store, const struct identity *old, c
                               struct lineage_change *change)
 {
     if (is_found(store, old, lineage, "equal_numbers", key_differs_by_value)) {
-        raise_verdict(change, LINEAGE_CHANGED,
-                      "it has a decimal in a key, which is the key of the equal number now");
+        readings_raise(change, LINEAGE_CHANGED,
+                       "it has a decimal in a key, which is the key of the equal number now");
     }
     if (lineage_has_reading(old->lineage, "equal_numbers", "on")) {
         if (lineage_has_reading(old->lineage, "decimal_keys", "on") &&
             !lineage_has_reading(lineage, "equal_numbers", "on")) {
-            raise_verdict(change, LINEAGE_DOUBTFUL,
-                          "the first edition has another form for decimals as keys");
+            readings_raise(change, LINEAGE_DOUBTFUL,
+                           "the first edition has another form for decimals as keys");
         }
     } else if (lineage_has_reading(lineage, "decimal_sets", "on")) { /* no search finds those */
-        raise_verdict(change, LINEAGE_CHANGED,
-                      "its distinct values may be decimals, which have another form now (if none "
-                      "of them is a decimal, keep it)");
+        readings_raise(change, LINEAGE_CHANGED,
+                       "its distinct values may be decimals, which have another form now (if none "
+                       "of them is a decimal, keep it)");
     } else if (is_found(store, old, lineage, "column_keys", may_be_converted)) {
-        raise_verdict(
+        readings_raise(
             change, LINEAGE_CHANGED,
             "its keys are compared as in their table now (if no column of them is citext, "
-            "char(n) or money, keep it)");
-    } else if (is_found(store, old, lineage, "queried_keys", may_be_queried)) {
-        raise_verdict(change, LINEAGE_CHANGED,
-                      "its keys may come from a query, which gives other values now (if no column "
-                      "of them is char(n) or money, keep it)");
+            "char(n), money or an interval, keep it)");
     }
 }
 
@@ -107,31 +95,52 @@ void readings_compare(struct store *store, const struct identity *old, const cha
     /* A single key may be empty, so a sample would not do. */
     struct key_search empty = {.is_wanted = is_empty_string, .items_max = UINT64_MAX};
     if (is_turned_on(old->lineage, lineage, "null_keys") && key_search_run(&empty, store, old)) {
-        raise_verdict(change, LINEAGE_CHANGED,
-                      "it has \"\" in a key, but an empty field is nil now (to keep \"\", give the "
-                      "source null = false)");
+        readings_raise(
+            change, LINEAGE_CHANGED,
+            "it has \"\" in a key, but an empty field is nil now (to keep \"\", give the "
+            "source null = false)");
     }
     compare_key_forms(store, old, lineage, change);
     if (follows_change && is_turned(old->lineage, lineage, "earlier_null_keys")) {
-        raise_verdict(change, LINEAGE_CHANGED, "the keys of a state before it changed");
+        readings_raise(change, LINEAGE_CHANGED, "the keys of a state before it changed");
     }
     if (is_turned(old->lineage, lineage, "null_tests")) {
-        raise_verdict(change, LINEAGE_DOUBTFUL, "empty fields are read in another way");
+        readings_raise(change, LINEAGE_DOUBTFUL, "empty fields are read in another way");
     }
     if (is_turned(old->lineage, lineage, "exact_keys")) {
-        raise_verdict(change, LINEAGE_DOUBTFUL,
-                      "a key is computed with arithmetic or tonumber, whose results beyond 2^53 "
-                      "changed");
+        readings_raise(change, LINEAGE_DOUBTFUL,
+                       "a key is computed with arithmetic or tonumber, whose results beyond 2^53 "
+                       "changed");
     }
     if (is_added_or_gone(old->lineage, lineage, "placed_dates")) {
-        raise_verdict(change, LINEAGE_DOUBTFUL,
-                      "a date without a time may belong to another window than before");
+        readings_raise(change, LINEAGE_DOUBTFUL,
+                       "a date without a time may belong to another window than before");
     }
     if (is_added_or_gone(old->lineage, lineage, "text_dates")) {
-        raise_verdict(change, LINEAGE_DOUBTFUL, "a date in a key has another form than before");
+        readings_raise(change, LINEAGE_DOUBTFUL, "a date in a key has another form than before");
     }
     if (is_turned(old->lineage, lineage, "encoded_nulls")) {
-        raise_verdict(change, LINEAGE_DOUBTFUL,
-                      "a key is an encoded record, and the job option nulls changed");
+        readings_raise(change, LINEAGE_DOUBTFUL,
+                       "a key is an encoded record, and the job option nulls changed");
     }
+}
+
+/* A derived state has no lineage, so any other one tells the edition. */
+static bool is_of_v2(const struct identity_set *set)
+{
+    bool has = false;
+    for (const struct identity *i = set->items; i < set->items + set->count && !has; i++) {
+        has = i->category == IDENTITY_STATE && i->is_present &&
+              lineage_has_reading(i->lineage, "equal_numbers", "on");
+    }
+    return has;
+}
+
+enum edition_move readings_find_move(const struct job *job)
+{
+    bool is_v2 = is_of_v2(&job->identities);
+    if (is_v2 == is_of_v2(&job->changes.before)) {
+        return MOVE_NONE;
+    }
+    return is_v2 ? MOVE_TO_V2 : MOVE_BACK;
 }

@@ -4,6 +4,7 @@
 
 #include "base/kinds.h"
 #include "base/text.h"
+#include "job/start/queried_forms.h"
 #include "job/start/readings.h"
 #include "job/start/source_orders.h"
 #include "job/start/stored_times.h"
@@ -148,6 +149,21 @@ static void compare_lineages(struct deciding *d)
     d->change->lineage = lineage_compare(o->lineage, d->state->lineage, &how);
     readings_compare(d->job->data->store, o, d->state->lineage,
                      d->up->is_built || d->up->mixed_until_ms != 0, &d->change->lineage);
+}
+
+/* If the user has decided about the state, no server needs to be up. */
+static int compare_queried(struct deciding *d, struct queried_forms *forms, struct error *e)
+{
+    if (!has_memory(d) || find_override(d->job, OVERRIDE_KEEP_STATE, d->state) != NULL ||
+        find_override(d->job, OVERRIDE_RESET_STATE, d->state) != NULL) {
+        return 0;
+    }
+    OWNED char *what = NULL;
+    int rc = queried_forms_find(forms, d->state->index, &what, e);
+    if (what != NULL) {
+        readings_raise(&d->change->lineage, LINEAGE_CHANGED, what);
+    }
+    return rc;
 }
 
 /* An operator that takes rows back has the names of its aggregates in its ledger too. */
@@ -363,7 +379,8 @@ static int apply(struct deciding *d, struct error *e)
     return rc;
 }
 
-static int decide_stage(struct job *job, uint32_t stage, struct upstream *up, struct error *e)
+static int decide_stage(struct job *job, uint32_t stage, struct upstream *up,
+                        struct queried_forms *forms, struct error *e)
 {
     const struct graph_stage *s = &job->options.graph->stages[stage];
     const struct identity *i = identity_find(&job->identities, IDENTITY_STATE, stage);
@@ -374,6 +391,10 @@ static int decide_stage(struct job *job, uint32_t stage, struct upstream *up, st
         o,   &job->states[stage],       up};
     if (o != NULL && lineage_is_current(o->lineage) && i->lineage != NULL) {
         compare_lineages(&d);
+        int rc = compare_queried(&d, forms, e);
+        if (rc != 0) {
+            return rc;
+        }
     }
     if (continues(&d)) {
         inherit(&d);
@@ -440,6 +461,7 @@ int state_changes_decide(struct job *job, struct error *e)
             !identity_find(&job->identities, IDENTITY_SOURCE, i)->is_new;
         all[g->sources[i].operator_id].has_new_reread = source_orders_have_new_reread(job, i);
     }
+    struct queried_forms forms = {.job = job};
     int rc = check_overrides(job, e);
     for (uint32_t k = 0; k < g->operator_count && rc == 0; k++) {
         uint32_t id = order[k];
@@ -449,14 +471,15 @@ int state_changes_decide(struct job *job, struct error *e)
         }
         uint32_t stage = graph_stage_of(g, id);
         if (g->stages[stage].has_state && !precedes_owner(&g->stages[stage])) {
-            rc = decide_stage(job, stage, &all[id], e);
+            rc = decide_stage(job, stage, &all[id], &forms, e);
         }
     }
     for (uint32_t i = 0; i < g->stage_count && rc == 0; i++) { /* their owners are decided now */
         if (precedes_owner(&g->stages[i])) {
-            rc = decide_stage(job, i, &all[g->stages[i].operator_id], e);
+            rc = decide_stage(job, i, &all[g->stages[i].operator_id], &forms, e);
         }
     }
+    queried_forms_deinit(&forms);
     return rc;
 }
 

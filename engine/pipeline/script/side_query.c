@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 
-#include "base/check.h"
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/log.h"
@@ -26,18 +25,6 @@ struct side_query {
     struct side_result result;
     struct error error;
 };
-
-/* The plan names only databases of this build (api/tables/query.lua). */
-static const struct query_ops *find_ops(const char *server)
-{
-    check(server != NULL);
-    const struct query_ops *const *kind = query_kinds;
-    while (*kind != NULL && strcmp((*kind)->server, server) != 0) {
-        kind++;
-    }
-    check(*kind != NULL);
-    return *kind;
-}
 
 static int read_lines(const struct side_query *q, struct buffer *lines, struct error *e)
 {
@@ -95,7 +82,7 @@ int side_query_open(struct side_query **result, const struct graph_side *graph,
 {
     struct side_query *q = *result = memory_zero(1, sizeof *q);
     q->graph = graph;
-    q->ops = find_ops(settings_text(&graph->settings, "server"));
+    q->ops = query_ops_of(&graph->settings);
     int rc = run(q, e);
     *first = q->result;
     return rc;

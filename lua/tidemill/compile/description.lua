@@ -13,6 +13,7 @@ local lineage = require "tidemill.compile.lineage"
 local migration = require "tidemill.api.migration"
 local operators = require "tidemill.api.operators"
 local presence = require "tidemill.compile.presence"
+local queried = require "tidemill.compile.queried"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
 local table_sources = require "tidemill.compile.table_sources"
@@ -159,6 +160,7 @@ local function describe_stage(plan, node)
    describe_letters(described, node, plan)
    described.settings.drops_fields = node.kept_fields and true
    key_types.describe(node, described.settings)
+   described.settings.queried = node.queried
    described.settings.awaited_side = node.awaited_side
    described.settings.may_mean_history = node.may_mean_history
    describe_times(described, plan, node)
@@ -272,6 +274,7 @@ function M.of(plan)
    end
    local spelled, traced = fields.spelled(plan.job), lineage.new(plan)
    local sides = plan.tables or {}
+   queried.mark(plan, traced)
    return {
       handlers = handlers, name = plan.name, options = plan.options, settings = plan.cluster,
       operators = describe_operators(plan, traced),

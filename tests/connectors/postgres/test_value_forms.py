@@ -157,4 +157,70 @@ def test_a_move_to_v2_rebuilds_a_state_whose_keys_are_from_a_query(place, way, c
             :running():count():named("n"):updates():values():to_files("out")""")
         err = job.once([{"id": 1}]).err
     check_equal(job.lines("out")[-1], 2, err)
-    check_equal("char(n) or money" in err, column != "name", err)
+    check_equal("has another form in this edition" in err, column != "name" or way == "loop", err)
+
+
+def looking_up(db, query="SELECT * FROM t WHERE id = $1"):
+    return f'lookup("id", {{ url = "{db.url()}", as = "row", query = "{query}" }})'
+
+
+@pytest.mark.parametrize("first, second", [("tidemill", "tidemill.v2"), ("tidemill.v2", "tidemill")])
+def test_a_move_rebuilds_the_states_that_keep_such_a_column_and_no_others(place, first, second):
+    db = Database(server=servers.shared(Abroad))
+    db.run(f"ALTER DATABASE {db.name} SET lc_monetary = 'en_HK.UTF-8'")
+    db.run(PRICES + "; ALTER TABLE t ADD name text DEFAULT '$5 '")
+    states = {"code": 'running():first(|e| -> e.row.code)',
+              "whole": 'map_with_state(function(_, e, s) s:update(s:get() or e.row)'
+                       ' return s:get().price end)',
+              "side": "running():first(|e| -> side[e.id].price)",
+              "name": 'filter(|_, e| -> e.row):running():first(|e| -> e.row.name)'}
+    body = f"""local side = mill.table("{db.url()}", {{ query = "TABLE t", key = "id" }})
+        local rows = job:file_stream("in", {{ format = "json" }}):{looking_up(db)}:key_by("id")
+        """ + "\n".join(f'rows:{step}:named("{name}"):to_files("{name}")'
+                        for name, step in states.items())
+    job = Follower(place, db, "", options='on_change = "rebuild"')
+    for job.edition in (first, second):
+        job.save(body)
+        err = job.once([{"id": 1}]).err
+    (code, price), = db.run("SELECT code, price FROM t WHERE id = 1" if second == "tidemill" else
+                            "SELECT code::text, price::numeric FROM t WHERE id = 1")
+    last = {name: job.lines(name)[-1] for name in states}
+    check_equal(last, {"code": [1, code], "whole": price, "side": [1, price], "name": [1, "$5 "]}, err)
+    check_equal(err.count("has another form in this edition"), 3, err)
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+def test_changing_rows_get_the_forms_of_each_edition_from_a_lookup_and_a_table(place, is_running):
+    db = Database(PRICES)
+    count = 'running():count():latest():map_values(|n, code| -> { code = code, n = n }):changes()'
+    body = f"""local side = mill.table("{db.url()}", {{ query = "TABLE t", key = "id" }})
+        local rows = job:file_stream("in", {{ format = "json" }}):key_by("n"):latest()
+        rows:{looking_up(db)}:map_keys(|_, e| -> e.row.code):{count}:to_files("lookup")
+        rows:map_keys(|_, e| -> side[e.id].code):{count}:to_files("side")"""
+    job = Follower(place, db, body)
+    (place / "in").mkdir(exist_ok=True)
+    if is_running:
+        job.start()
+    for n, job.edition in enumerate(["tidemill", "tidemill.v2", "tidemill"], 1):
+        job.reload(body) if is_running and n > 1 else job.save(body)
+        place.write(f"in/{n}.json", f'{{"n": {n}, "id": 1}}\n')
+        if not is_running:
+            job.run().exits(0)
+        code = "code::text" if job.edition == "tidemill.v2" else "code"
+        for folder in ("lookup", "side"):
+            job.agrees(folder, f"SELECT {code}, {n} AS n FROM t WHERE id = 1")
+    if is_running:
+        job.stop()
+
+
+def test_a_move_waits_for_the_types_of_a_query_unless_the_user_decides(place):
+    db = Database(PRICES)
+    body = f"""job:file_stream("in", {{ format = "json" }}):{looking_up(db)}
+        :key_by(|e| -> e.row.code):running():count():named("n"):to_files("out")"""
+    job = Follower(place, db, body)
+    job.once([{"id": 1}])
+    job.edition = "tidemill.v2"
+    job.save(body)
+    db.run("ALTER TABLE t RENAME TO u")
+    job.run().exits(3).says("needs the types of the query's columns")
+    job.run("--keep-state", "n").says_not("needs the types")

@@ -1,5 +1,6 @@
 /*
- * What pipeline/script/side_query.c needs of each kind of database.  @thread any
+ * What a side table's query, and a move between editions, need of each kind of database.  @thread
+ * any
  */
 #pragma once
 
@@ -7,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "pipeline/flow/settings.h"
 
 struct query_ops {
@@ -16,7 +18,13 @@ struct query_ops {
      *  @return also MILL_ELIMIT, without a message, if `lines` is full */
     int (*read)(const struct settings *settings, const atomic_bool *is_stopped,
                 struct buffer *lines, struct error *e);
+    /** Connect, and add the name and the type of each column of `query` whose values differ between
+     *  the editions. The query may be a lookup's. NULL: the kind has no setting `keeps_values`. */
+    int (*list_reformed)(const struct settings *settings, struct texts *columns, struct error *e);
 };
 
 /** Ends with NULL: base/kinds.h. */
 extern const struct query_ops *const query_kinds[];
+
+/** The kind that the setting `server` names. */
+const struct query_ops *query_ops_of(const struct settings *settings);

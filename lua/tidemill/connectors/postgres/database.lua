@@ -23,7 +23,7 @@ function M.connection(what, checked) return databases.connection(what, URLS, che
 ---@return table settings
 function M.reader(what, checked)
    local settings = M.connection(what, checked)
-   settings.keeps_values = editions.follows_in_data("database_values") or nil
+   settings.keeps_values = editions.follows_in_data("database_values")
    return settings
 end
 

@@ -50,7 +50,8 @@ M.gives_changes, M.passes_keys = true, true
 function M.describe(node)
    return {
       has_state = true,
-      settings = { tells_time = not node.key_of, has_open_windows = node.has_open_windows },
+      settings = { tells_time = not node.key_of, has_open_windows = node.has_open_windows,
+         repeats_in_move = node.repeats_in_move },
    }
 end
 

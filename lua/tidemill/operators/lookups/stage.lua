@@ -46,7 +46,11 @@ local function pass_withdrawals(node)
    local key_of = node.keyed
       and function(k, v, window) return { type(v) ~= "nil" and wanted(k, v, window), k } end
       or function(v) return { wanted(v), false } end
-   passing.wrap(node, key_of).is_wrapped = true
+   local stage = passing.wrap(node, key_of)
+   local before, keeps_values = stage.input, stage.server.keeps_values
+   stage.is_wrapped = true
+   -- If the answers differ between the editions, a move looks up all rows again.
+   before.repeats_in_move, before.computes[2] = keeps_values ~= nil or nil, keeps_values or nil
 end
 
 M.methods = {}

@@ -1,0 +1,104 @@
+--- Finds the columns of queries that a state keeps, if their server gives some types another form
+--- in each edition. Such a lookup or side table has the setting `keeps_values`, true or false.
+---
+--- Only the server knows the types, so engine/job/start/queried_forms.h asks it in a move.
+local collections = require "tidemill.values.collections"
+local columns = require "tidemill.compile.columns"
+local library = require "tidemill.analysis.library"
+local moments = require "tidemill.api.moments"
+local tables = require "tidemill.api.tables"
+local terms = require "tidemill.compile.terms"
+
+local M = {}
+
+local IS_KEPT = collections.set_of "key value aggregate fold result" -- roles in a lineage
+
+local Finder = {}
+Finder.__index = Finder
+
+---@param settings table?
+---@return boolean
+local function has_forms(settings) return (settings or {}).keeps_values ~= nil end
+
+---@param t table? a side table of the plan
+---@return string? query
+local function query_of_table(t)
+   return t and has_forms(t.settings) and ("side %d"):format(t.number - 1) or nil
+end
+
+--- The query whose rows a term is, or one of them.
+---@param term table
+---@return string? query
+---@return boolean? is_table the term is a side table, whose fields are rows
+function Finder:query_of(term)
+   if self.answers[term] then return self.answers[term] end
+   if term.op == "constant" then
+      return query_of_table(tables.planned_of(library.side_table_in(term.value))), true
+   end
+   if term.op ~= "index" and term.op ~= "field" then return nil end
+   local query, is_table = self:query_of(term[1])
+   return (is_table or term.op == "index") and query or nil
+end
+
+--- Add all columns of the side tables that a function reads.
+---@param found table<string, true>
+---@param f function
+local function add_tables(found, f)
+   for _, t in ipairs(moments.of({ f }).tables) do
+      if query_of_table(t) then found[query_of_table(t) .. " \n"] = true end
+   end
+end
+
+--- Add the columns from which a term is made.
+---@param found table<string, true> lines of the setting
+---@param term table
+---@param seen table<table, true>
+function Finder:add(found, term, seen)
+   for _, case in ipairs(seen[term] and {} or columns.cases(term)) do
+      local whole, of_field = self:query_of(case), case.op == "field" and self:query_of(case[1])
+      if whole or of_field then
+         local name = not whole and case.name:match("^%C+$") or ""
+         found[("%s %s\n"):format(whole or of_field, name)] = true
+      elseif type(case.value) == "function" then
+         add_tables(found, case.value)
+      elseif not seen[case] then
+         seen[case] = true
+         for _, operand in ipairs(case) do self:add(found, operand, seen) end
+      end
+   end
+   seen[term] = true
+end
+
+--- The setting `queried` of a stage. One that the planner has derived keeps its rows by their keys.
+---@param node table
+---@return string?
+function Finder:describe(node)
+   local found, seen, t = {}, {}, self.traced:trace(node)
+   for _, item in ipairs(t.items) do
+      if IS_KEPT[item.role] then self:add(found, item.term, seen) end
+   end
+   for _, row in ipairs(node.derived_name and t.rows or {}) do
+      self:add(found, row.key ~= terms.NIL and row.key or row.value, seen)
+   end
+   return next(found) and table.concat(collections.sorted_keys(found)) or nil
+end
+
+--- Give the nodes of stages `queried`, for the setting.
+---@param plan table
+---@param traced table its lineage
+function M.mark(plan, traced)
+   local finder, has_any = setmetatable({ traced = traced, answers = {} }, Finder), false
+   for _, t in ipairs(plan.tables or {}) do has_any = has_any or has_forms(t.settings) end
+   for i, stage in ipairs(plan.stages) do
+      local node = stage.node
+      for _, row in ipairs(has_forms(node.server) and traced:trace(node).rows or {}) do
+         finder.answers[terms.field(row.value, node.sets_field)] = ("stage %d"):format(i - 1)
+         has_any = true
+      end
+   end
+   for _, stage in ipairs(has_any and plan.stages or {}) do
+      stage.node.queried = finder:describe(stage.node)
+   end
+end
+
+return M
