@@ -6,6 +6,7 @@
 #include "change/reload/candidate.h"
 #include "change/reload/reload.h"
 #include "change/reload/withdrawal.h"
+#include "job/start/key_forms.h"
 
 /* --- reloads that no client has asked for --- */
 
@@ -70,6 +71,7 @@ static int open_job(struct runner *r, const struct job_options *o, bool imposes,
     options.basis =
         agreement_basis(r->agreement, imposes ? 0 : agreement_current(r->agreement)->round);
     int rc = script_run_open(r->now, &r->data, &options, &callbacks, e);
+    rc = rc == 0 && imposes ? key_forms_check(&r->now->job, e) : rc;
     return rc == 0 ? agreement_begin(r->agreement, &r->now->job, imposes, e) : rc;
 }
 

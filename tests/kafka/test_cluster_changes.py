@@ -4,7 +4,7 @@ import random
 import sqlite3
 
 import broker
-from harness import check_equal
+from harness import check, check_equal
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -65,18 +65,38 @@ def test_a_cluster_follows_a_join_of_changing_rows_through_a_kill(place):
     job.stop("b")
 
 
-def test_a_reload_warns_if_the_keys_of_an_output_get_another_form(place):
+def test_a_move_to_v2_is_refused_if_keys_of_a_target_get_another_form(place):
     job = Counting(place, broker.shared())
-    script = SCRIPT.split("events:debezium")[0] + """events:key_by("id"):latest()
+    script = SCRIPT.split("events:debezium")[0] + """local rows = events:key_by("id"):latest()
    :map_keys(function(id) return mill.decimal(id) end)
+rows:union(rows:filter(function() return false end))
    :to_kafka {{ brokers = "{brokers}", topic = "{output}" }}
 return job"""
-    script = script.format(brokers=job.kafka.address, name=job.name, output=job.output)
-    place.write("job.lua", script)
+
+    def write(edition, output):
+        place.write("job.lua", script.replace('"tidemill"', f'"{edition}"').format(
+            brokers=job.kafka.address, name=job.name, output=output))
+
+    def values(output):
+        return [message.value() for message in job.kafka.read(output)]
+
+    write("tidemill", job.output)
     job.start("a")
+    job.kafka.send(job.name, [{"key": str(n), "value": json.dumps({"id": n})} for n in range(60)])
+    job.wait_until(lambda: len(values(job.output)) == 60, "the rows have come")
+    write("tidemill.v2", job.output)
+    other = job.start("b")
+    job.wait_until(lambda: "give the output a new target" in other.err(), "a restart is refused")
     job.wait_for_shares()
-    for edit, warnings in (("", 1), (" -- edited", 0)):
-        place.write("job.lua", script.replace('"tidemill"', '"tidemill.v2"') + edit)
-        said = place.run("reload", "--data", "a").exits(0).out
-        check_equal(said.count(b"may delete the old form after"), warnings, said.decode())
+    place.run("reload", "--data", "a").exits(3).says("a key is a decimal")
+
+    output = job.kafka.topic()
+    write("tidemill.v2", output)
+    place.run("reload", "--data", "a").exits(0)
+    job.wait_until(lambda: len(values(output)) >= 60, "the new target has the rows")
+    check_equal([None in values(output), len(values(job.output))], [False, 60], "deletions; rows")
+    write("tidemill", output)
+    said = place.run("reload", "--data", "a").exits(0).out.decode()
+    check("another form in the first edition" in said, "{}", said)
     job.stop("a")
+    job.stop("b")

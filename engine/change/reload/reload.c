@@ -23,6 +23,7 @@
 #include "job/epoch/times.h"
 #include "job/start/changes.h"
 #include "job/start/compare.h"
+#include "job/start/key_forms.h"
 #include "job/start/script_link.h"
 #include "job/start/start.h"
 #include "job/start/versions.h"
@@ -572,6 +573,8 @@ static int compare(struct reload *x)
 static int judge(struct reload *x)
 {
     int rc = check_cluster(x);
+    bool is_voted_on = !x->options.goes_back && !x->given.skips_trial;
+    rc = rc == 0 && is_voted_on ? key_forms_check(&x->run->job, &x->error) : rc;
     rc = rc == 0 ? review_judge(&x->review, &x->run->job, &x->error) : rc;
     if (rc == 0 && x->review.is_asked) {
         x->watcher.says(x->watcher.context, REVIEW_NOTHING_TO_REBUILD);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "job/start/key_forms.h"
 #include "job/start/meanings.h"
 #include "job/start/positions.h"
 #include "job/start/rounded_keys.h"
@@ -170,40 +171,6 @@ static void describe_refreshes(const struct job *job, struct buffer *into)
     }
 }
 
-static bool has_stage_with(const struct graph *g, const char *flag)
-{
-    bool has = false;
-    for (uint32_t i = 0; i < g->stage_count; i++) {
-        has = has || settings_flag(&g->stages[i].settings, flag);
-    }
-    return has;
-}
-
-/* Whether the edition changes, and with it perhaps the form of some key (compile/key_types.lua). */
-static bool changes_key_forms(const struct graph *a, const struct graph *b)
-{
-    return has_stage_with(a, "keys_by_value") != has_stage_with(b, "keys_by_value") &&
-           (has_stage_with(a, "may_convert_keys") || has_stage_with(b, "may_convert_keys"));
-}
-
-/* Only within an instance do deletions come first, and a key's two forms may have two owners. */
-static void describe_key_forms(const struct job *job, const struct graph *before,
-                               struct buffer *into)
-{
-    const struct graph *g = job->graph;
-    bool is_at_risk = g->cluster.count > 0 && changes_key_forms(before, g);
-    for (uint32_t i = 0; i < g->stage_count && is_at_risk; i++) {
-        if (settings_flag(&g->stages[i].settings, "deletes_first")) {
-            ADD_LINE(into,
-                     "! %s: keys may get another form in this edition. One instance may delete "
-                     "the old form after another has written the new one, and the target then "
-                     "lacks that row. Check the target, or change the edition while only one "
-                     "instance runs",
-                     identity_find(&job->identities, IDENTITY_STATE, i)->target);
-        }
-    }
-}
-
 /* --- options --- */
 
 static void describe_number(const char *name, uint64_t before, uint64_t now, struct buffer *into)
@@ -358,7 +325,7 @@ void changes_describe(const struct job *job, const struct graph *before, struct 
     meanings_describe(job, "! ", into);
     describe_targets(job, "! ", into);
     positions_describe(job, "! ", into);
-    describe_key_forms(job, before, into);
+    key_forms_describe(job, before, into);
     describe_refreshes(job, into);
     describe_options(&before->options, &job->graph->options, into);
 }

@@ -176,6 +176,7 @@ local function plan_stage(plan, finder, node, is_v2)
       keys.settings.reads_facts_early = comes_from_source(node) or nil
    end
    node.may_have_decimal_keys = finder:may_have_decimals(node) or nil
+   keys.settings.may_have_decimal_keys = node.may_have_decimal_keys
    node.key_readings = { equal_numbers = true, decimal_keys = node.may_have_decimal_keys,
       decimal_sets = finder:may_have_decimal_sets(node),
       column_keys = columns[1] and true, queried_keys = finder:may_have_queried(node) or nil }
