@@ -461,6 +461,14 @@ local function read_operands(site)
    end
 end
 
+--- The operands of a site whose run has ended, also if the run had no need of them.
+---@param site tidemill.Site
+---@return tidemill.Tuple
+function M.operands_of(site)
+   if not STEPS[site.ins.op] then read_operands(site) end
+   return site.operands
+end
+
 ---@param frame tidemill.Frame
 function Run:step_through(frame)
    for _, site in ipairs(frame.sites) do

@@ -17,8 +17,9 @@ local paths = require "tidemill.analysis.paths"
 local presence = require "tidemill.analysis.presence"
 local repeatable = require "tidemill.analysis.repeatable"
 local set_of = require("tidemill.values.collections").set_of
+local texts = require "tidemill.analysis.texts"
 
-local M = {}
+local M = { has_case = texts.has_case, hides_case = texts.hides_case }
 
 local VALUES_MAX = 10000 -- functions and tables that Summary:tame looks at
 local ROW_MAX = 100 -- members of a row, with those of the tables in it
@@ -139,6 +140,16 @@ function Summary:inner_uses(is_meant) return inner.uses(self.f, self:effects(), 
 --- Where it compares a captured table with an argument, a part of one, or what one has lent it.
 ---@return {name: string, line: integer}[]
 function Summary:identity_tests() return identities.tests(self:effects().frames) end
+
+--- The parts of its arguments that it compares, so that the case of a text matters.
+---@return tidemill.ArgumentPart[]
+function Summary:compared() return texts.compared(self:effects().frames) end
+
+--- The parts of its arguments whose case may show in a result.
+---@param n integer from 1
+---@param path tidemill.FieldPath of a field of the result
+---@return tidemill.ArgumentPart[]
+function Summary:returned(n, path) return texts.returned(self:effects().frames, n, path) end
 
 --- Whether a function itself assigns to a variable, or sets a member of a variable's own table.
 ---@param f function

@@ -344,6 +344,7 @@ function M.generate(plan, segment, checked)
    if segment.terminal.node then w:follow(segment.terminal.node) end
    if w.story then w.story.write_end(w, plan, segment) end
    terminal[segment.terminal.kind](w, plan, segment.terminal)
+   key_types.write_doubts(w, plan)
    return assemble(w)
 end
 

@@ -13,6 +13,7 @@ local decimals = require "tidemill.values.decimals"
 local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
+local letter_case = require "tidemill.compile.key_types.letter_case"
 local lineage = require "tidemill.compile.lineage"
 local numbers = require "tidemill.values.numbers"
 local origins = require "tidemill.compile.key_types.origins"
@@ -32,7 +33,7 @@ local M = {}
 --- string? gives the function that makes equal keys the same, and what is left to warn of
 ---@field difference string between the editions: whether keys are converted
 ---@field is_decimal fun(name: string): boolean
----@field ignores_case fun(name: string): boolean
+---@field ignores_case fun(name: string): boolean, boolean and whether the type is a list
 
 --- What a key, or a part of it, can be.
 ---@class tidemill.KeyType
@@ -47,7 +48,6 @@ local M = {}
 ---@field results tidemill.KeyOrigin? if they may be decimals
 ---@field distinct table<string, tidemill.KeyOrigin> values to convert, by their aggregates
 ---@field link_distinct function M.link_distinct, for the stage's own code
----@field unconverted { column: tidemill.KeyColumn, text: string }[] with a warning for each
 ---@field rules tidemill.ColumnTypes?
 ---@field is_v2 boolean
 ---@field settings table? for the engine
@@ -112,45 +112,26 @@ local function plan_results(finder, node, keys)
    end
 end
 
-local COMPUTED = "its key is computed from the column %s"
-local COUNTED = "it counts the distinct values of the column %s"
-local CASE_MATTERS = ", whose case the table ignores, but this step does not. Put mill.lower "
-   .. "around it, or tostring if the case should matter"
-
----@param keys tidemill.StageKeys
----@param columns tidemill.KeyColumn[]
----@param text string
-local function add_unconverted(keys, columns, text)
-   for _, column in ipairs(columns) do
-      table.insert(keys.unconverted, { column = column, text = text })
-   end
-end
-
 --- Only the aggregates of changing rows convert their distinct values.
+---@param plan table
 ---@param finder table
 ---@param node table
 ---@param keys tidemill.StageKeys
 ---@param read tidemill.KeyColumn[] gets the columns whose facts decide a conversion
-local function plan_distinct(finder, node, keys, read)
+local function plan_distinct(plan, finder, node, keys, read)
    for _, item in ipairs(finder.traced:trace(node).items) do
       local origin = origins.is_distinct(node, item) and finder:add(nil, item.term) or nil
       local columns, name = origins.columns_of { origin }, item.name or "value"
-      add_unconverted(keys, origins.columns_of({ origin }, "operands"), COUNTED)
+      local unconverted = origins.columns_of({ origin }, "operands")
       if columns[1] and keys.is_v2 and node.reads_changes then
          keys.distinct[name] = finder:add(keys.distinct[name], item.term)
          keys.rules = columns[1].node.column_types
          origins.columns_of({ origin }, "columns", read)
       else
-         add_unconverted(keys, columns, COUNTED)
+         origins.columns_of({ origin }, "columns", unconverted)
       end
+      letter_case.add(plan.case_doubts, node, unconverted, letter_case.COUNTED)
    end
-end
-
---- Whether a key of v2 may have another form than in the first edition.
----@param readings table
----@return true?
-local function may_convert(readings)
-   return readings.decimal_keys or readings.column_keys or readings.queried_keys
 end
 
 ---@param plan table
@@ -158,7 +139,7 @@ end
 ---@param node table of a stage
 ---@param is_v2 boolean
 local function plan_stage(plan, finder, node, is_v2)
-   local keys = { is_v2 = is_v2, distinct = {}, unconverted = {}, link_distinct = M.link_distinct }
+   local keys = { is_v2 = is_v2, distinct = {}, link_distinct = M.link_distinct }
    local inputs, read = find_inputs(finder, node), {}
    local columns = origins.columns_of(inputs)
    if columns[1] and not is_own_key(inputs) then
@@ -166,8 +147,9 @@ local function plan_stage(plan, finder, node, is_v2)
       keys.is_v2 = editions.follows_in_data(keys.rules.difference, node.job.edition)
       origins.columns_of(inputs, "columns", read)
    end
-   add_unconverted(keys, origins.columns_of(inputs, "operands"), COMPUTED)
-   plan_distinct(finder, node, keys, read)
+   letter_case.add(plan.case_doubts, node, origins.columns_of(inputs, "operands"),
+      letter_case.COMPUTED)
+   plan_distinct(plan, finder, node, keys, read)
    node.key_types = keys
    if not is_v2 then return end
    keys.settings = { keys_by_value = true }
@@ -178,24 +160,24 @@ local function plan_stage(plan, finder, node, is_v2)
    node.may_have_decimal_keys = finder:may_have_decimals(node) or nil
    keys.settings.may_have_decimal_keys = node.may_have_decimal_keys
    node.key_readings = { equal_numbers = true, decimal_keys = node.may_have_decimal_keys,
-      decimal_sets = finder:may_have_decimal_sets(node),
-      column_keys = columns[1] and true, queried_keys = finder:may_have_queried(node) or nil }
-   keys.settings.may_convert_keys = may_convert(node.key_readings)
+      decimal_sets = finder:may_have_decimal_sets(node), column_keys = columns[1] and true }
    if node.keyed then plan_results(finder, node, keys) end
 end
 
 --- Give the nodes of stages `key_types`, a tidemill.StageKeys; `may_have_decimal_keys`; and
---- `key_readings` for readings.lua.
+--- `key_readings` for readings.lua. Give the plan `case_doubts`.
 ---@param plan table
 ---@param job table
 function M.plan(plan, job)
-   local is_v2 = editions.follows_in_data("equal_numbers", job.edition)
-   local is_needed = is_v2
-   for _, stage in ipairs(plan.stages) do is_needed = is_needed or stage.node.column_types end
-   local finder = is_needed and origins.new(plan, lineage.new(plan))
-   for _, stage in ipairs(finder and plan.stages or {}) do
+   local is_v2, has_table = editions.follows_in_data("equal_numbers", job.edition), false
+   for _, stage in ipairs(plan.stages) do has_table = has_table or stage.node.column_types end
+   if not (is_v2 or has_table) then return end
+   local finder = origins.new(plan, lineage.new(plan))
+   plan.case_doubts = {}
+   for _, stage in ipairs(plan.stages) do
       if not stage.node.column_types then plan_stage(plan, finder, stage.node, is_v2) end
    end
+   if has_table then letter_case.add_comparisons(plan.case_doubts, finder, plan) end
 end
 
 --- Add a stage's settings about its keys.
@@ -231,11 +213,7 @@ end
 local function add_origin(into, origin, facts_of)
    into.is_open = into.is_open or origin.is_open
    into.is_decimal = into.is_decimal or origin.is_decimal
-   for _, column in ipairs(origin.columns) do
-      local fact = facts_of(column.node)[column.name]
-      if column.part then fact = type(fact) == "table" and fact[column.part] or nil end
-      add_fact(into, fact)
-   end
+   for _, column in ipairs(origin.columns) do add_fact(into, origins.fact_of(column, facts_of)) end
    for i, part in ipairs(origin.parts) do
       into.parts[i] = add_origin(into.parts[i] or new_type(), part, facts_of)
    end
@@ -270,13 +248,15 @@ end
 ---@return fun(): function?
 local function following_facts(linker, make)
    local control, version, made = linker.control, nil, nil
+   local known = {}
    local function facts_of(node)
       local text = C.mill_facts_of(control, linker.plan.stage_of[node] - 1)
-      return text == nil and {} or records.json.decode(ffi.string(text))
+      known[node] = known[node] or text == nil and {} or records.json.decode(ffi.string(text))
+      return known[node]
    end
    return function()
       local now = C.mill_facts_version(control)
-      if now ~= version then made, version = make(facts_of), now end
+      if now ~= version then made, version, known = make(facts_of), now, {} end
       return made
    end
 end
@@ -286,23 +266,6 @@ end
 local function warn(node, text)
    local label = ("%s: %s"):format(node.line, step_names.of(node))
    doubts.say(label .. text, ("%s: %s"):format(label, text))
-end
-
---- Later steps with the same key would say the same, so a column has one warning of each kind.
----@param node table
----@param facts_of function
-local function warn_of_case(node, facts_of)
-   for _, one in ipairs(node.key_types.unconverted) do
-      local column = one.column
-      local origin = { columns = { column }, parts = {} }
-      local name = next(add_origin(new_type(), origin, facts_of).names)
-      if name and column.node.column_types.ignores_case(name) then
-         local text = one.text:format(column.name == "#" and "that is the table's key"
-            or ("%q"):format(column.name:sub(2))) .. CASE_MATTERS
-         doubts.say(column.node.line .. text,
-            ("%s: %s: %s"):format(node.line, step_names.of(node), text))
-      end
-   end
 end
 
 ---@param node table
@@ -348,13 +311,19 @@ end
 ---@return table made
 local function link(linker, node)
    local made, inputs = {}, node.key_types.inputs
-   made.warn = following_facts(linker, function(of) return warn_of_case(node, of) end)
    made.restore = following_facts(linker, function(of) return make_restorer(node, of) end)
    for input, own in pairs(inputs or {}) do
       made[input] =
          following_facts(linker, function(of) return make_converter(node, own, inputs, of) end)
    end
    return made
+end
+
+---@param linker table
+---@return table made
+local function link_doubts(linker)
+   local list = linker.plan.case_doubts
+   return { warn = following_facts(linker, function(of) letter_case.warn(list, of) end) }
 end
 
 --- Make the function that makes the equal values of a `distinct` the same.
@@ -377,16 +346,25 @@ end
 
 -- Writing loops
 
---- Write the code that calls a function of `link` before the loop.
+--- Write the code that calls a function which follows the facts, before the loop.
 ---@param w table
 ---@param node table
----@param field string|integer of `link`
----@return string variable with its result
-local function write_before(w, node, field)
+---@param make function `link` or `link_doubts`
+---@param field string|integer of what it makes
+---@return string variable with the function's result
+local function write_before(w, node, make, field)
    local f = w:fresh("of_key")
    w.before_loop = ("%s local %s = %s()"):format(w.before_loop or "", f,
-      w:made(("key_types%d_%s"):format(node.id, field), node, link, field))
+      w:made(("key_types%d_%s"):format(node.id, field), node, make, field))
    return f
+end
+
+--- Write the warnings about the case of columns. Whichever loop first knows their types gives them.
+---@param w table
+---@param plan table
+function M.write_doubts(w, plan)
+   local first = (plan.case_doubts or {})[1]
+   if first then write_before(w, first.column.node, link_doubts, "warn") end
 end
 
 --- Write the code that passes a variable through a function of `link`, if there is one at present.
@@ -396,7 +374,7 @@ end
 ---@param variable string
 ---@return string variable
 local function write_call(w, node, field, variable)
-   local f, result = write_before(w, node, field), w:fresh("k")
+   local f, result = write_before(w, node, link, field), w:fresh("k")
    w:add("local %s = %s if %s then %s = %s(%s) end", result, variable, f, result, f, result)
    return result
 end
@@ -415,7 +393,6 @@ end
 ---@param input integer from 1
 function M.write_conversion(w, node, input)
    local inputs, place = (node.key_types or {}).inputs, node.by_value and "value" or "key"
-   if node.key_types and node.key_types.unconverted[1] then write_before(w, node, "warn") end
    if inputs and inputs[input] and w[place] then
       w[place] = write_call(w, node, input, w[place])
    end

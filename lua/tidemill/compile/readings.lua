@@ -12,7 +12,6 @@
 ---     decimal_keys       ...and a key may be a decimal
 ---     decimal_sets       ...and so may a distinct value of events
 ---     column_keys        a key is a column of a table, and is compared as there
----     queried_keys       a key may come from a query whose values differ between the editions
 local editions = require "tidemill.api.editions"
 local formats = require "tidemill.api.formats"
 local inputs = require "tidemill.api.inputs"

@@ -2,7 +2,7 @@
 import pytest
 
 import oracle
-from followed import Follower
+from followed import Database, Follower
 from harness import check, check_equal, wait_until
 from keyed_tables import V2, VALUES, create_database, insert, types_that_can_reference
 
@@ -193,6 +193,28 @@ def test_distinct_values_of_a_citext_are_the_servers_also_after_a_move(place):
         job.agrees("two", "SELECT count(DISTINCT who) AS n, count(DISTINCT note) AS notes FROM t")
 
 
+LOOP = "function(_, r) for _, wanted in ipairs { 'ann@x' } do %s end end"
+
+
+@pytest.mark.parametrize("edition", ["tidemill", "tidemill.v2"])
+def test_the_job_warns_of_each_comparison_of_a_citext_and_its_advice_works(place, edition):
+    db = create_database(VISITS)
+    job = Follower(place, db, "")
+    job.edition = edition
+    tests = ['|_, r| -> %s == "ann@x"', '|_, r| -> ({ ["ann@x"] = true })[%s]',
+             LOOP % "if %s == wanted then return true end"]
+    for who, warnings in (("r.who", len(tests)), ("mill.lower(r.who)", 0)):
+        job.save("\n".join(f"""db:table("t"):filter({test % who}):filter(|_, r| -> r.note ~= "b")
+            :map_values(|r| -> {{ n = r.n }}):changes():to_files("out{i}")"""
+                           for i, test in enumerate(tests)))
+        db.run("UPDATE t SET who = who")
+        err = job.run().exits(0).err
+        check_equal([err.count("Write mill.lower(row.who)"), err.count("byte for byte")],
+                    [warnings] * 2, err)
+    for i in range(len(tests)):
+        job.agrees(f"out{i}", "SELECT n FROM t WHERE who = 'ann@x'")
+
+
 @pytest.mark.parametrize("step, warns", [
     ('map_keys(|_, r| -> r.who:match("@(.*)")):running():count()', True),
     ('map_keys(|_, r| -> { r.n, r.who .. r.note }):running():count()', True),
@@ -201,7 +223,9 @@ def test_distinct_values_of_a_citext_are_the_servers_also_after_a_move(place):
     ('map_keys(|_, r| -> r.who:lower() .. r.note):running():count()', False),
     ('map_keys(|_, r| -> tostring(r.who) .. #r.who):running():count()', False),
     ('map_keys(|_, r| -> (r.who and r.note or "") .. "x"):running():count()', False),
-], ids=range(7))
+    (f'map_keys({LOOP % "return r.who"}):running():count()', True),
+    (f'map_keys({LOOP % "return r.who:lower() .. r.note"}):running():count()', False),
+], ids=range(9))
 def test_the_job_warns_where_the_case_of_a_citext_matters(place, step, warns):
     job = V2(place, create_database(VISITS), f'db:table("t"):{step}:to_files("out")')
     err = job.run().exits(0).err
@@ -220,3 +244,15 @@ def test_a_move_loses_no_row_of_a_target_that_holds_both_forms_equal(place, kind
         job.save(body)
         job.run().exits(0)
         check_equal(db.one("SELECT count(*) FROM counts"), 40, job.edition)
+
+
+@pytest.mark.parametrize("span, is_changed", [("1 mon", True), ("36:00:00", True), ("2 days", False)])
+def test_a_move_keeps_no_count_of_events_whose_interval_gets_another_form(place, span, is_changed):
+    db = Database(f"CREATE TABLE t (n serial PRIMARY KEY, span interval DEFAULT '{span}')")
+    job = Follower(place, db, "")
+    for job.edition in ("tidemill", "tidemill.v2"):
+        job.save('db:table("t"):map_keys("span"):updates():running():count():updates():values()'
+                 ':to_files("out")')
+        db.run("INSERT INTO t DEFAULT VALUES")
+        err = job.run().exits(0).err
+    check_equal([job.lines("out")[-1], "or an interval" in err], [2, is_changed], err)

@@ -2,15 +2,14 @@
 local columns = require "tidemill.compile.columns"
 local decimals = require "tidemill.values.decimals"
 local library = require "tidemill.analysis.library"
-local moments = require "tidemill.api.moments"
-local tables = require "tidemill.api.tables"
+local summary = require "tidemill.analysis.summary"
 local terms = require "tidemill.compile.terms"
 
 local M = {}
 
 ---@class tidemill.KeyColumn
 ---@field node table of the table's stage
----@field name string of its fact
+---@field name string of its fact; among operands, "*" for a column whose name is computed
 ---@field part integer? of the table's key
 
 --- All that a key, or a part of it, can come from.
@@ -24,7 +23,6 @@ local M = {}
 local COMPUTES = { ["+"] = true, ["-"] = true, ["*"] = true, ["/"] = true, ["%"] = true }
 local MAKES_DECIMAL = { [decimals.make] = true, [decimals.round] = true }
 local DISTINCT = { distinct = true, approx_distinct = true }
-local SETTLES_CASE = { lower = true, upper = true, tostring = true }
 
 local Finder = {}
 Finder.__index = Finder
@@ -59,8 +57,39 @@ end
 ---@param term table
 ---@return boolean?
 local function hides_case(term)
-   if term.op == "call" then return SETTLES_CASE[(term[1].name or ""):match "[%w_]*$"] end
+   if term.op == "call" then return summary.hides_case(term[1].name) end
    return term.op == "result" or term.op == "unary"
+end
+
+--- The terms for parts of the arguments of a call.
+---@param call table
+---@param parts tidemill.ArgumentPart[]
+---@return table[] terms
+function Finder.terms_of(_, call, parts)
+   local found = {}
+   for i, part in ipairs(parts) do
+      found[i] = call[part.argument + 1] or terms.NIL
+      for _, name in ipairs(part.path) do
+         found[i] = name and terms.field(found[i], name)
+            or terms.make("index", nil, { found[i], terms.symbol("i") })
+      end
+   end
+   return found
+end
+
+--- The terms that a term is made of. For a result of a function that symbolic.lua does not follow,
+--- or for a field of one, these are parts of its arguments.
+---@param term table
+---@return table[]
+function Finder:operands_of(term)
+   local call, n, path = term, 1, {}
+   while call.op == "field" do
+      table.insert(path, 1, call.name)
+      call = call[1]
+   end
+   if call.op == "index" and call.name == "result" then call, n = call[1], call[2].value end
+   if call.op ~= "call" or not library.is_of_script(call[1].value) then return term end
+   return self:terms_of(call, self.summary_of(call[1].value):returned(n, path))
 end
 
 --- Add the columns from which a term is computed, unless the script has seen to their case.
@@ -69,12 +98,15 @@ end
 ---@param seen table<table, true>
 function Finder:add_operands(found, term, seen)
    for _, case in ipairs(columns.cases(term)) do
-      local column = self:column_of(case)
+      local row = case.op == "index" and self.rows[case[1]]
+      local column = row and { node = row, name = "*" } or self:column_of(case)
       if column then
          table.insert(found, column)
       elseif not (seen[case] or hides_case(case)) then
          seen[case] = true
-         for _, operand in ipairs(case) do self:add_operands(found, operand, seen) end
+         for _, operand in ipairs(self:operands_of(case)) do
+            self:add_operands(found, operand, seen)
+         end
       end
    end
 end
@@ -124,39 +156,12 @@ function Finder:mentions_decimal(term)
    return self.mentions[term]
 end
 
---- Whether a term may have a value of a query that differs between the editions.
----@param term table
----@return boolean
-function Finder:mentions_query(term)
-   if self.queried[term] == nil then
-      local value, is_so = term.value, false
-      local read = type(value) == "function" and moments.of({ value }).tables
-      for _, t in ipairs(read or { tables.planned_of(library.side_table_in(value)) }) do
-         is_so = is_so or (t.settings or {}).keeps_values
-      end
-      for _, operand in ipairs(term) do is_so = is_so or self:mentions_query(operand) end
-      self.queried[term] = is_so and true or false
-   end
-   return self.queried[term]
-end
-
 --- Whether an item of a node's lineage is a value of which the distinct ones are counted.
 ---@param node table
 ---@param item table
 ---@return boolean?
 function M.is_distinct(node, item)
    return DISTINCT[item.kind or item.role == "value" and (node.elements or node.built_in)]
-end
-
---- Whether a stage may get such a value of a query as a key, or as a distinct value.
----@param node table
----@return boolean
-function Finder:may_have_queried(node)
-   for _, item in ipairs(self.traced:trace(node).items) do
-      local is_key = item.role == "key" or M.is_distinct(node, item)
-      if is_key and self:mentions_query(item.term) then return true end
-   end
-   return false
 end
 
 --- Whether a stage may count the distinct decimals of events, which cannot be counted again.
@@ -191,7 +196,7 @@ end
 ---@return table finder
 function M.new(plan, traced)
    local finder = setmetatable({ traced = traced, keys = {}, rows = {}, types = {}, may_mark = {},
-      mentions = {}, queried = {} }, Finder)
+      mentions = {}, summary_of = summary.new_cache() }, Finder)
    for _, source in ipairs(plan.sources) do
       local record = traced:trace(source.node).rows[1].value
       finder.types[record] = source.node.options.types
@@ -204,12 +209,6 @@ function M.new(plan, traced)
          local key, row = terms.symbol("key of " .. node.id), terms.symbol("row of " .. node.id)
          finder.keys[key], finder.rows[row] = node, node
          traced:assume(node, { key = key, value = row })
-      end
-   end
-   for _, stage in ipairs(plan.stages) do
-      local node = stage.node
-      for _, row in ipairs((node.server or {}).keeps_values and traced:trace(node).rows or {}) do
-         finder.queried[terms.field(row.value, node.sets_field)] = true
       end
    end
    return finder
@@ -227,6 +226,16 @@ function M.columns_of(list, field, found)
       M.columns_of(list[i] and list[i].parts or {}, field, found)
    end
    return found
+end
+
+--- The type of a column.
+---@param column tidemill.KeyColumn
+---@param facts_of fun(node: table): table
+---@return string|string[]|nil
+function M.fact_of(column, facts_of)
+   local fact = facts_of(column.node)[column.name]
+   if not column.part then return fact end
+   return type(fact) == "table" and fact[column.part] or nil
 end
 
 ---@param origin tidemill.KeyOrigin

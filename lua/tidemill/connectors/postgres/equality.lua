@@ -264,9 +264,10 @@ function M.is_decimal(name) return name == "numeric" or name == "money" end
 
 ---@param name string
 ---@return boolean
+---@return boolean is_array
 function M.ignores_case(name)
-   local has = read_types { [name] = true }
-   return (has.citext or has.caseless) ~= nil
+   local has, is_array = read_types { [name] = true }
+   return (has.citext or has.caseless) ~= nil, is_array
 end
 
 return M
