@@ -42,7 +42,7 @@ struct pb_declaration {
     uint32_t index;                           /**< among the messages of its scope */
     struct pb_declared_extension *extensions; /**< of this message, in the order of the set */
 
-    /* For whoever builds the types. */
+    /* protobuf_schema.c sets these while it builds the types. */
     uint32_t first_value;        /**< of an enum */
     struct pb_type *type;        /**< NULL: nothing uses it yet */
     struct pb_declaration *next; /**< in a list of types to build */
