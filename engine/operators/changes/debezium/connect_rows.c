@@ -1,6 +1,8 @@
 #include "operators/changes/debezium/connect_rows.h"
 
+#include <inttypes.h>
 #include <math.h>
+#include <stdlib.h>
 
 #include "base/hex.h"
 #include "operators/changes/debezium/connect_times.h"
@@ -259,6 +261,17 @@ static bool add_unpadded(struct converter *c, struct slice value)
     return true;
 }
 
+static bool add_unsigned(struct converter *c, struct slice value)
+{
+    if (value.data[0] != '-') {
+        add(c, value.data, value.size);
+        return true;
+    }
+    char *end = NULL;
+    uint64_t bits = (uint64_t)strtoll(value.data, &end, 10); /* the row goes on after the value */
+    return end == value.data + value.size && buffer_printf(c->into, "%" PRIu64, bits) == 0;
+}
+
 /* --- rows --- */
 
 /* @return false: nothing is appended */
@@ -284,6 +297,8 @@ static bool add_scalar(struct converter *c, struct slice value)
         return add_point(c, value);
     case MILL_CONNECT_PADDED:
         return add_unpadded(c, value);
+    case MILL_CONNECT_UNSIGNED:
+        return add_unsigned(c, value);
     case MILL_CONNECT_PLAIN:
         break;
     }

@@ -20,7 +20,8 @@ enum mill_connect_form {
     MILL_CONNECT_BOOLEAN,      /**< a number */
     MILL_CONNECT_JSON,         /**< a string */
     MILL_CONNECT_POINT,
-    MILL_CONNECT_PADDED, /**< a string that may end with blanks */
+    MILL_CONNECT_PADDED,   /**< a string that may end with blanks */
+    MILL_CONNECT_UNSIGNED, /**< of 64 bits, written as a signed integer */
 };
 
 /** The type of a column, or of all elements of a column that is a list. */

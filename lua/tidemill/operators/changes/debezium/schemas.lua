@@ -24,7 +24,7 @@ local BITS_MAX = 2 ^ 31 - 1 -- the length of bits that have none
 
 -- enum mill_connect_form, and enum connect_time
 local TIME, DECIMAL, DECIMAL_TEXT, BASE64, BITS, BOOLEAN, JSON, POINT = 1, 2, 3, 4, 5, 6, 7, 8
-local PADDED = 9
+local PADDED, UNSIGNED = 9, 10
 local DATE, CLOCK, ZONED_CLOCK, TIMESTAMP, ZONED_TIMESTAMP, INTERVAL = 0, 1, 2, 3, 4, 5
 
 local MS, US, NS = 864e5, 864e8, 864e11 -- in a day
@@ -50,6 +50,8 @@ local TYPES = {
    ["io.debezium.data.Json"] = { what = "JSON in a string", form = JSON },
    ["io.debezium.data.geometry.Point"] = { what = "a point", form = POINT },
 }
+
+M.JSON = TYPES["io.debezium.data.Json"]
 
 ---@param time integer
 ---@param what string
@@ -80,7 +82,10 @@ local BYTES = { what = "bytes in base64", form = BASE64 }
 
 --- By the database's name of the type, which a connector with column.propagate.source.type adds,
 --- and the kind of the field.
-local OF_DATABASE = { ["BPCHAR string"] = { what = "a text with padding", form = PADDED } }
+local OF_DATABASE = {
+   ["BPCHAR string"] = { what = "a text with padding", form = PADDED },
+   ["BIGINT UNSIGNED int64"] = { what = "an unsigned integer in signed form", form = UNSIGNED },
+}
 for _, name in ipairs { "NUMERIC", "DECIMAL", "MONEY", "SMALLMONEY", "NUMBER" } do
    OF_DATABASE[name .. " string"] = { what = "a decimal in a string", form = DECIMAL_TEXT }
 end
@@ -112,8 +117,9 @@ local function type_of(field)
       field = table_or_empty(field.items)
       parameters = table_or_empty(field.parameters)
    end
-   local found = TYPES[field.name] or field.type == "bytes" and BYTES
-      or OF_DATABASE[declared:gsub(" UNSIGNED$", "") .. " " .. tostring(field.type)]
+   declared = declared:gsub(" ZEROFILL", "") .. " " .. tostring(field.type)
+   local found = TYPES[field.name] or field.type == "bytes" and BYTES or OF_DATABASE[declared]
+      or OF_DATABASE[declared:gsub(" UNSIGNED", "")]
    return found and measured(found, parameters)
 end
 
