@@ -18,7 +18,7 @@
  *
  * Without times, the old version only tells whether a record repeats it. If the first records of a
  * shard repeat nothing, the others are written without a lookup, unless a repeat could be seen.
- * That ends at a placeholder, and needs a shard with rows of only one table and no large lists.
+ * That ends at a placeholder, and needs a shard with rows of only one table and no large values.
  */
 #include <inttypes.h>
 
@@ -51,6 +51,7 @@ struct latest {
     uint64_t sampled;
 
     bool reads_envelopes;
+    bool is_partial; /* the event of the record in hand (debezium/losses.h) */
     struct updates updates;
     uint64_t table;           /* the shard's note */
     struct buffer last_table; /* the name that it was last compared with */
@@ -133,7 +134,7 @@ static void keep(struct latest *l, struct group *g, struct kept_row *row,
         updates_add_filled(&l->updates, g, v->value, row->now.value, &filled);
         version = buffer_slice(&filled);
     }
-    if (row->now.value.size >= LOSS_ROW_BYTES_MIN && l->reads_envelopes) {
+    if (row->now.value.size >= LOSS_ROW_BYTES_MIN && l->is_partial) {
         updates_warn_of_losses(&l->updates, g, v, row->now.value);
     }
     buffer_clear(&row->next);
@@ -203,6 +204,7 @@ static int take_records(struct latest *l, struct group *g, struct error *e)
         if (g->changes.at->new.data == NULL || !change_read_version(g->changes.at->new, &v)) {
             return row_set_damaged(e);
         }
+        l->is_partial = latest_unmark(&v);
         first_ms = min_u64(first_ms, v.time_ms);
         last_ms = max_u64(last_ms, v.time_ms);
         rc = take_record(l, g, &v, e);

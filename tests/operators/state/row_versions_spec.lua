@@ -6,7 +6,7 @@ local null = require("tidemill.values.values").null
 local row_versions = require "tidemill.operators.state.row_versions"
 
 local function new_state()
-   return fake_state(row_versions.node({ history = { remembers_ms = 100 } }, nil, {}).fn)
+   return fake_state(row_versions.node({}, { remembers_ms = 100 }, nil, {}).fn)
 end
 
 it("a deleted row is remembered for a while, and a current one has no timer", function()

@@ -2,6 +2,7 @@
 law of event time: as one batch, in small batches out of order with a kill, and in several runs.
 
 A change has `rows`, a list of versions: {k, g, x}, or only {k} for a delete. `n` numbers all versions.
+If a version keeps its row's g, it has `keeps`, and its event of Debezium has a placeholder there.
 """
 import json
 import random
@@ -20,10 +21,11 @@ end
 local events, changes = source("events"):key_by("k"), source("changes")
 local rows = changes:flat_map(c -> c.rows)
 local pairs = rows:map_to_pair(function(r) return r.k, r.x and r or mill.null end)
+local function sent(r) return r.keeps and mill.with(r, { g = "__debezium_unavailable_value" }) or r end
 local tables = {
    latest = pairs:latest(),
    expiring = pairs:latest { ttl = "12ms" },
-   debezium = rows:map(r -> r.x and { op = "u", after = r } or { op = "d", before = { k = r.k } })
+   debezium = rows:map(r -> r.x and { op = "u", after = sent(r) } or { op = "d", before = { k = r.k } })
       :debezium { key = "k" },
 }
 local all
@@ -50,7 +52,7 @@ UNION = "tables.latest:filter(|_, r| -> r.x < 2):union(tables.debezium:filter(|_
 
 
 def make_input(r):
-    events, changes, n, time = [], [], 0, 1000
+    events, changes, n, time, last_g = [], [], 0, 1000, {}
     for number in range(r.randint(30, 90)):
         time += r.choice([0, 0, 1, 1, 2, 5])
         if r.random() < 0.5:
@@ -60,7 +62,9 @@ def make_input(r):
         for _ in range(r.choice([1, 1, 3])):
             n += 1
             row = {"g": r.randrange(3), "x": r.randrange(5)} if r.random() < 0.75 else {}
-            changes[-1]["rows"].append({"k": r.randrange(4), "n": n, **row})
+            k = r.randrange(4)
+            changes[-1]["rows"].append({"k": k, "n": n, "keeps": row.get("g", -1) == last_g.get(k), **row})
+            last_g[k] = row.get("g")
     return {"events": events, "changes": changes}
 
 

@@ -1,13 +1,10 @@
 #include "operators/changes/debezium/updates.h"
 
 #include "base/ffi.h"
-#include "base/hash.h"
 #include "base/min_max.h"
-#include "operators/changes/debezium/losses.h"
 #include "operators/changes/debezium/placeholders.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json_decimals.h"
-#include "pipeline/data/key.h"
 #include "pipeline/data/msgpack.h"
 #include "pipeline/script/dead_letter.h"
 
@@ -16,8 +13,8 @@
 struct updates updates_of(const struct settings *s)
 {
     return (struct updates){.keeps_placeholders = settings_flag(s, "keeps_placeholders"),
-                            .doubt_of_null = settings_text(s, "doubt_of_null"),
-                            .doubt_of_marker = settings_text(s, "doubt_of_marker")};
+                            .losses = {.step = settings_text(s, "step"),
+                                       .doubts_markers = settings_flag(s, "doubts_markers")}};
 }
 
 /* @param into  gets the JSON of a value that is not a record. @return empty: it is no object */
@@ -64,32 +61,10 @@ void updates_warn_of_losses(struct updates *u, const struct group *g,
 {
     OWNED_BUFFER new_json = {.max = BYTES_MAX};
     OWNED_BUFFER old_json = {.max = BYTES_MAX};
-    struct losses found = losses_find(json_of(v->value, &new_json), json_of(old, &old_json));
-    bool is_to_null = found.to_null.value.size > 0 && u->doubt_of_null != NULL;
-    struct loss loss = is_to_null ? found.to_null : found.to_marker;
-    const char *doubt = is_to_null ? u->doubt_of_null : u->doubt_of_marker;
-    uint64_t hash = hash_bytes_seeded(v->key.data, v->key.size, is_to_null);
-    if (loss.value.size == 0 || doubt == NULL || hash == u->last_doubt) {
-        return;
-    }
-    u->last_doubt = hash;
-    struct reader in = reader_of(v->key);
-    struct key_element table = {.type = KEY_IS_END};
-    bool has_table = v->key.size > 0 && key_read(&in, false, &table) && table.type == KEY_IS_STRING;
-    struct slice name = has_table ? table.string : slice_of("");
-    OWNED char *topic = text_format("%s %.*s", doubt, (int)name.size, name.data);
     OWNED char *key = stage_key_text(g->key);
-    OWNED char *text = text_format(
-        "%s: an update has replaced the large value of the column %.*s of the key %.*s with %.*s. "
-        "%s",
-        dead_letter_label(g->c->h, g->c->stage->operator_id),
-        (int)min_u64(loss.column.size, STAGE_KEY_SHOWN), loss.column.data, STAGE_KEY_SHOWN, key,
-        (int)loss.value.size, loss.value.data,
-        is_to_null ? "For most types of lists, Debezium also sends null if the value is unchanged. "
-                     "Give the table REPLICA IDENTITY FULL, and update the row"
-                   : "If that is the connector's unavailable.value.placeholder, write it in the "
-                     "option placeholder, and update the row");
-    mill_doubt(topic, text);
+    struct slice row = json_of(v->value, &new_json);
+    old = json_of(old, &old_json);
+    mill_losses_judge(&u->losses, key, row.data, row.size, old.data, old.size);
 }
 
 void updates_warn_of_tables(struct updates *u, const struct group *g, struct slice one,

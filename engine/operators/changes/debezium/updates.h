@@ -6,15 +6,14 @@
  */
 #pragma once
 
+#include "operators/changes/debezium/losses.h"
 #include "operators/changes/groups.h"
 
 struct updates {
     bool keeps_placeholders; /**< those whose value is unknown */
     bool has_said_unknown;
     bool has_said_tables;
-    const char *doubt_of_null; /**< topics, before a table's name; NULL: not wanted */
-    const char *doubt_of_marker;
-    uint64_t last_doubt; /**< the hash of the last topic with its table */
+    struct mill_losses losses;
 };
 
 /** @param s  of the stage; borrowed */
@@ -23,7 +22,7 @@ struct updates updates_of(const struct settings *s);
 /** Append a value with those of the old one in place of its placeholders. All are msgpack. */
 void updates_add_filled(struct updates *u, const struct group *g, struct slice value,
                         struct slice old, struct buffer *into);
-/** Warn if a version may have lost a large value of the old one (losses.h). */
+/** Warn if the version of a partial event may have lost a large value of the old one (losses.h). */
 void updates_warn_of_losses(struct updates *u, const struct group *g,
                             const struct change_version *v, struct slice old);
 /** Warn, once, that two tables have the group's key. */

@@ -2,6 +2,7 @@
 local days = require "tidemill.operators.changes.debezium.days"
 local events = require "tidemill.operators.changes.debezium.events"
 local latest = require "tidemill.operators.changes.latest"
+local losses = require "tidemill.operators.changes.debezium.losses"
 local options = require "tidemill.api.options"
 local placeholders = require "tidemill.operators.changes.debezium.placeholders"
 local rooms = require "tidemill.api.rooms"
@@ -147,11 +148,15 @@ end
 ---@param message table
 ---@param event table
 ---@param names string[]
+---@param finds_placeholder boolean? whether a value that is not of its type may be one
 ---@return table event
-local function converted(message, event, names)
+local function converted(message, event, names, finds_placeholder)
    local columns = columns_of(message)
    if not columns then return event end
    local before, after, misfit = event.before, convert(event.after, columns)
+   local renamed = misfit and finds_placeholder and columns.types[misfit] == schemas.JSON
+      and placeholders.rename_found(event, misfit)
+   if renamed then after, misfit = convert(renamed.after, columns) end
    if misfit then
       error(("the column %q should have %s, as the event's schema says. To leave all values as "
          .. "they come, write schema = false"):format(misfit, columns.types[misfit].what), 0)
@@ -173,7 +178,7 @@ local function make_reader(names, choice, converts, forms)
    return function(message, emit)
       local event = event_of(message)
       if not event or event.op == "m" or choice and not is_of_table(event, choice) then return end
-      if converts then event = converted(message, event, names) end
+      if converts then event = converted(message, event, names, not forms) end
       local after = event.after
       local old, new = key_of(event.before, event), key_of(after, event)
       if new == nil and (old == nil or is_there(after)) then refuse_event(event, names) end
@@ -182,7 +187,7 @@ local function make_reader(names, choice, converts, forms)
          return
       end
       if old ~= nil and not is_same_key(old, new, count) then
-         emit(old, { source = event.source })
+         emit(old, { op = "d", source = event.source, before = event.before })
       end
       emit(new, event)
    end
@@ -209,12 +214,15 @@ local function history_of(node)
    return {
       events = function() return node.input end, remembers_ms = 24 * 3600 * 1000,
       lineage = function(t, row) return lineage(t, node, row) end,
-      is_snapshot = 'type(V) ~= "nil" and V.op == "r"',
+      is_snapshot = 'V.op == "r"',
       row = function(w, is_direct)
          local row_of = w:made("row" .. node.id, node, versions.make, "row_of")
          return ("%s(V, %s)"):format(row_of, is_direct)
       end,
-      lacking = versions.finder(node), fill = versions.filler(node),
+      is_partial = function(w)
+         return w:made("partial" .. node.id, node, losses.make, "is_partial") .. "(V)"
+      end,
+      lacking = versions.finder(node), fill = versions.filler(node), fills_first = node.converts,
    }
 end
 

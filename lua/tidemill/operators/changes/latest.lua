@@ -4,8 +4,8 @@ local events = require "tidemill.operators.changes.debezium.events"
 local field_names = require "tidemill.api.field_names"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
+local losses = require "tidemill.operators.changes.debezium.losses"
 local options = require "tidemill.api.options"
-local placeholders = require "tidemill.operators.changes.debezium.placeholders"
 local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
 local shown = require "tidemill.operators.changes.shown"
@@ -87,7 +87,6 @@ M.gives_changes = true
 ---@return table
 function M.describe(node)
    local watch = watches.of_table(node)
-   local of_null, of_marker = placeholders.doubts_of(node)
    return {
       has_state = true, detail = node.windowed and "windows" or nil,
       settings = {
@@ -96,7 +95,8 @@ function M.describe(node)
          has_deadlines = not node.windowed, only_expires = not (node.windowed or node.ttl),
          marked_table = node.reads_envelopes and (node.only_table or ""),
          reads_envelopes = node.reads_envelopes, doubt_of_table = watch and watch.topic,
-         doubt_of_null = of_null, doubt_of_marker = of_marker,
+         step = node.reads_envelopes and events.step_of(node),
+         doubts_markers = node.reads_envelopes and not node.placeholder,
          keeps_placeholders = node.reads_envelopes and not node.converts,
          has_no_times = not (node.ttl or node.event or node.windowed),
          repeats_end_at_ledgers = node.repeats_end_at_ledgers, judged_ms = node.judged_ms,
@@ -114,12 +114,10 @@ function M.gather(w, node)
       row.key, row.value = ("{%s[1], %s[2], %s[3]}"):format(w.key, w.key, w.key), w:fresh("v")
       w:add("local %s if not %s[4] then %s = %s end", row.value, w.key, row.value, w.value)
    elseif node.reads_envelopes then
-      w:add("%s(%s)", w:made("befores" .. node.id, node, placeholders.make, "see"), w.value)
-      row.value = ("%s and %s.after"):format(w.value, w.value)
-      row.own_key = not node.is_one_table
-         and ("%s(%s)"):format(w:constant("table_of_event", events.full_name), w.value)
-      row.is_filled = node.orders_by_time
-         and ('%s ~= nil and %s.op == "r"'):format(w.value, w.value)
+      row.value = w.value .. ".after"
+      row.own_key = ("%s(%s)"):format(w:made("key" .. node.id, node, losses.make, "own_key"),
+         w.value)
+      row.is_filled = node.orders_by_time and w.value .. '.op == "r"'
    end
    rows.write(w, node, row)
 end

@@ -1,7 +1,7 @@
 --- The stage that puts the versions of each row of a table in time order, for join_latest
 --- (table_versions.lua). It is a map_with_state by the table's key, and gets two kinds of records:
 ---
----     {time, rank, place, is_snapshot}      from open_version: the row's earlier version ends
+---     {time, rank, place, flags}            from open_version: the row's earlier version ends
 ---     {time, rank, key, value, id, lacks}   from the last step: one result of the new version
 ---
 --- So a version that is a delete, that a filter drops, or for which a function fails, only ends the
@@ -59,8 +59,8 @@ end
 ---@param emit function
 ---@param fill function? of the history
 local function add_result(k, result, row, emit, fill)
-   if fill and result.lacks then fill(result.value, result.lacks, row.last) end
-   row.last = fill and result.value
+   if fill then fill(k, result.value, result.lacks, row.last, row.is_partial) end
+   row.last, row.is_partial = fill and result.value, nil
    if not result.id then
       row.is_there = true
       emit(k, result.value)
@@ -88,8 +88,9 @@ local function take(k, record, row, emit, remembers_ms, fill)
    row.skips = is_old and record.time == row.time or nil
    if is_old then return end
    withdraw(k, row, emit)
+   if fill and record.is_delete then fill(k, nil, nil, row.last, record.is_partial) end
    row.time, row.rank, row.place = record.time, record.rank, record.place
-   row.is_snapshot = record.is_snapshot
+   row.is_snapshot, row.is_partial = record.is_snapshot, record.is_partial
 end
 
 ---@param ttl number?
@@ -137,11 +138,12 @@ local function make_puts(linker, node)
    end
 
    local size = ffi.new("size_t[1]")
-   function made.open(k, own_time, origin, own_rank, is_snapshot)
+   function made.open(k, own_time, origin, own_rank, is_snapshot, is_partial, row)
       values.key(key, k)
       time, rank = own_time, own_rank
       id = prefix and prefix .. ffi.string(C.mill_buffer_text(key, size), size[0])
       local record = { time = time, rank = rank, is_snapshot = is_snapshot or nil }
+      if is_partial then record.is_partial, record.is_delete = true, type(row) == "nil" or nil end
       if is_snapshot ~= nil then
          C.mill_latest_place(s, origin, place)
          record.place = ffi.string(place, PLACE_BYTES)
@@ -174,8 +176,10 @@ function M.open_version.write(w, node)
    if type(of_row) == "function" then of_row = of_row(w, stage.is_direct) end
    w:add("local %s = %s", row, code(of_row))
    w:unmark(row)
-   w:add("%s(%s, %s, %s, %s, %s)", w:made("open" .. node.id, stage, make_puts, "open"), w.key,
-      w.time, w.origin, code(stage.history.rank), code(stage.history.is_snapshot))
+   local is_partial = stage.is_direct and stage.history.is_partial
+   w:add("%s(%s, %s, %s, %s, %s, %s, %s)", w:made("open" .. node.id, stage, make_puts, "open"),
+      w.key, w.time, w.origin, code(stage.history.rank), code(stage.history.is_snapshot),
+      code(is_partial and is_partial(w)), row)
    w:skip_if(node, ("type(%s) == 'nil'"):format(row))
    w.value, w.own_view = row, nil
 end
@@ -244,12 +248,12 @@ end
 
 --- The stage's node, without its inputs.
 ---@param from table the node of the table
+---@param history tidemill.History
 ---@param number integer? tells its rows from those of other tables, if rows may share a key
 ---@param event table[]
----@param is_direct boolean whether no step comes between the table and the join
+---@param is_direct boolean whether no step comes before the stage
 ---@return table node
-function M.node(from, number, event, is_direct)
-   local history = from.history
+function M.node(from, history, number, event, is_direct)
    return M.complete({
       fn = make_function(from.ttl, history.remembers_ms, is_direct and history.fill or nil),
       history = history, is_direct = is_direct,

@@ -7,6 +7,8 @@
 ---
 --- row_versions.lua and newest_row.lua have the two stages. The second is there only if rows may
 --- share a key. Both go by the join's watermark, so a version is late for all three or for none.
+--- If the steps need columns that an event may lack, the events first go through a row_versions of
+--- their own, which fills them.
 local inputs = require "tidemill.api.inputs"
 local moments = require "tidemill.api.moments"
 local newest_row = require "tidemill.operators.state.newest_row"
@@ -26,12 +28,17 @@ local M = {}
 ---   deletes it. It is direct if no step comes before the join
 ---@field lacking (fun(row: table): string[]?, table)? the columns for which a direct row has no
 ---   value, and the row as it is if none is found
----@field fill (fun(row: table, names: string[], last: table?))? takes them from the last version
+---@field fill tidemill.Refill?
+---@field fills_first boolean? whether steps get filled rows too
+---@field is_partial (fun(w: table): string)? code: whether the event may lack columns unnoticed
 ---@field lineage (fun(t: table, row: table): table)? the `key` and `value` of an event's row
 ---@field rank string? code: what orders the versions of a row, if their time does not
 ---@field is_snapshot string? code: whether the event may be older than its time says
 ---@field may_be_late function? a filter of the events that are reported if they are late
 ---@field remembers_ms number how long a deleted row keeps older versions away
+
+--- Takes the columns that a row lacks from its last version. For a delete, the row is nil.
+---@alias tidemill.Refill fun(k: any, row: table?, lacks: table?, last: table?, partial: boolean?)
 
 --- A table, and the steps from it to the join.
 ---@alias tidemill.TablePath { table: table, steps: table[] }
@@ -169,12 +176,12 @@ end
 ---@param path tidemill.TablePath
 ---@param number integer? of the path, if rows may share a key
 ---@param event table[] the event_time nodes of both sides
+---@param history tidemill.History
 ---@return table stream
-local function add_path(path, number, event)
-   local history = path.table.history
+local function add_path(path, number, event, history)
    local events = history.events(path.table)
    inputs.keep_times(events)
-   local stage = row_versions.node(path.table, number, event, not path.steps[1])
+   local stage = row_versions.node(path.table, history, number, event, not path.steps[1])
    local last = stages.add_node(stream_of(events), {
       kind = "open_version", title = "join_latest", keyed = true, is_optional = true,
       versions = stage,
@@ -186,6 +193,25 @@ local function add_path(path, number, event)
    }).node
    stage.inputs = { last, judged or events }
    return stages.add(stream_of(last), "with_state", "map_with_state", function() return stage end)
+end
+
+--- Like add_path, but it first fills the rows if the steps need that.
+---@param path tidemill.TablePath
+---@param number integer?
+---@param event table[]
+---@return table stream
+---@return table<string, table> nodes of its stages, by the end of their names
+local function add_stages(path, number, event)
+   local history = path.table.history
+   if not (path.steps[1] and history.fills_first) then
+      local stream = add_path(path, number, event, history)
+      return stream, { [".versions"] = stream.node.stands_for }
+   end
+   local filled = add_path({ table = path.table, steps = {} }, nil, event, history).node
+   local stream = add_path(path, number, event,
+      { events = function() return filled end, row = "V", remembers_ms = 0 })
+   stream.node.stands_for.state_title = "join_latest.steps"
+   return stream, { [".versions"] = filled.stands_for, [".steps"] = stream.node.stands_for }
 end
 
 --- Makes the `name_parts` of the join (api/stream.lua).
@@ -214,8 +240,9 @@ function M.add(left, right)
    local event, shares_keys = inputs.unite_events(timed), right.changes.shares_keys
    local streams, parts, awaits = {}, {}, false
    for i, path in ipairs(paths) do
-      streams[i] = add_path(path, shares_keys and i or nil, assert(event))
-      parts[".versions" .. (i > 1 and i or "")] = streams[i].node.stands_for
+      local stream, nodes = add_stages(path, shares_keys and i or nil, assert(event))
+      for ending, node in pairs(nodes) do parts[ending .. (i > 1 and i or "")] = node end
+      streams[i] = stream
       awaits = awaits or path.table.when_awaited ~= nil
    end
    local stream = streams[2] and streams[1]:union(unpack(streams, 2)) or streams[1]

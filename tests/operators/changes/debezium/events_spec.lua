@@ -5,10 +5,10 @@ local events = require "tidemill.operators.changes.debezium.events"
 local SOURCE = { name = "pg", db = "shop", schema = "public", table = "orders", lsn = 7 }
 
 it("the full name has the parts that an event has", function()
-   assert.equal("pg.shop.public.orders", events.full_name { source = SOURCE })
-   assert.equal("orders", events.full_name { source = { db = "", table = "orders" } })
-   assert.is_nil(events.full_name { source = { ts_ms = 1 } })
-   assert.is_nil(events.full_name(nil))
+   assert.equal("pg.shop.public.orders", events.table_of(SOURCE).name)
+   assert.equal("orders", events.table_of({ db = "", table = "orders" }).name)
+   assert.is_nil(events.table_of({ ts_ms = 1 }).name)
+   assert.is_nil(events.table_of(nil).name)
 end)
 
 it("a qualified name must agree in each part", function()

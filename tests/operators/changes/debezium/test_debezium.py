@@ -160,19 +160,41 @@ def test_large_values_stay_and_tables_keep_their_rows(place, has_schema, own):
     check_equal(reader.rows_after(events), database.rows(both), "after the changes")
 
 
-@pytest.mark.parametrize("identity", ["DEFAULT", "FULL"])
-def test_a_list_that_comes_as_null_is_reported(place, identity):
-    database = Database(f"""CREATE TABLE t (id int PRIMARY KEY, seen int, a numeric(9, 2)[]);
+UNSENT = {
+    "numeric(9, 2)[]": "(SELECT array_agg(random() * 1e6) FROM generate_series(1, 3000))",
+    "varbit": """(SELECT '1' || string_agg((random() * 1e9)::int::bit(32)::text, '')
+        FROM generate_series(1, 1000))::varbit""",
+}
+
+
+@pytest.mark.parametrize("kind, change, identity", [
+    ("numeric(9, 2)[]", "seen = 1", "DEFAULT"), ("numeric(9, 2)[]", "id = 3", "DEFAULT"),
+    ("numeric(9, 2)[]", "id = 3", "FULL"), ("varbit", "seen = 1", "DEFAULT"),
+    ("varbit", "seen = 1", "FULL")])
+def test_a_value_that_comes_as_null_is_reported(place, kind, change, identity):
+    database = Database(f"""CREATE TABLE t (id int PRIMARY KEY, seen int, a {kind});
         ALTER TABLE t REPLICA IDENTITY {identity};
-        INSERT INTO t SELECT n, 0, (SELECT array_agg(random() * 1e6) FROM generate_series(1, 3000))
-            FROM generate_series(1, 2) n""")
+        INSERT INTO t SELECT n, 0, {UNSENT[kind]} FROM generate_series(1, 2) n""")
     connector = Connector(place, database, [])
     reader = Reader(place, 'key = "id", table = "t"')
     reader.rows_after(connector.snapshot())
-    rows = reader.rows_after(connector.changes("UPDATE t SET seen = 1 WHERE id = 1"))
+    rows = reader.rows_after(connector.changes(f"UPDATE t SET {change} WHERE id = 1"))
     is_right = rows == database.rows("TABLE t")
-    check_equal(is_right, identity == "FULL", "whether Debezium has sent the list")
-    check_equal("Debezium also sends null" in reader.said, not is_right, reader.said)
+    check_equal(is_right, identity == "FULL", "whether Debezium has sent the value")
+    check_equal("sends null" in reader.said, not is_right, reader.said)
     if is_right:
         reader.rows_after(connector.changes("UPDATE t SET a = NULL"))
         check("warning" not in reader.said, "{}", reader.said)
+
+
+@pytest.mark.parametrize("kind", ["text", "jsonb"])
+def test_a_placeholder_that_the_script_does_not_name_is_reported(place, kind):
+    database = Database(f"""CREATE TABLE t (id int PRIMARY KEY, seen int, a {kind}, b text);
+        INSERT INTO t SELECT n, 0, ('"' || {LARGE} || '"')::{kind}, {LARGE}
+            FROM generate_series(1, 2) n""")
+    connector = Connector(place, database, ["unavailable.value.placeholder=as before"])
+    reader = Reader(place, 'key = "id", table = "t"')
+    reader.rows_after(connector.snapshot())
+    rows = reader.rows_after(connector.changes("UPDATE t SET seen = 1"))
+    check_equal(rows == database.rows("TABLE t"), kind == "jsonb", "whether the rows are right")
+    check('"as before"' in reader.said, "{}", reader.said)

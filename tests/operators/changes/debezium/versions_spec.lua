@@ -2,17 +2,15 @@
 require "half"
 local versions = require "tidemill.operators.changes.debezium.versions"
 
-local function row_of(converts, event)
-   return versions.make({}, { line = "job.lua:1", converts = converts }).row_of(event)
-end
+local NODE = { line = "job.lua:1", converts = true }
 
 it("a delete has no row", function()
-   assert.is_nil(row_of(true, nil))
-   assert.is_nil(row_of(true, { op = "d", before = { id = 1 } }))
+   assert.is_nil(versions.make({}, NODE).row_of({ op = "d", before = { id = 1 } }, true))
 end)
 
-it("a placeholder is null if values are converted", function()
-   local event = { after = { id = 1, body = "__debezium_unavailable_value" } }
-   assert.equal('{"body":null,"id":1}', tostring(row_of(true, event)))
-   assert.is_true(rawequal(event.after, row_of(nil, event)))
+it("a placeholder gets the value of the last version", function()
+   local names = versions.finder(NODE) { id = 1, body = "__debezium_unavailable_value" }
+   local row = { id = 1 }
+   versions.filler(NODE)(1, row, names, { id = 1, body = "text" }, true)
+   assert.same({ id = 1, body = "text" }, row)
 end)

@@ -17,6 +17,7 @@ local M = {}
 
 local TEXT_MAX = 16 * 2 ^ 20
 local KNOWN_MAX = 100000 -- tables; then they are learned again
+local PARTIAL = "\255" -- LATEST_PARTIAL
 local NAME_PARTS = { "name", "db", "keyspace", "schema", "table" } -- as in connect_tables.c
 
 local OF_TRANSACTION = {
@@ -32,6 +33,11 @@ local function has_fields(v) return is_view(v) or type(v) == "table" and v ~= nu
 local function is_there(v) return type(v) ~= "nil" and not rawequal(v, null) end
 
 M.has_fields, M.is_there = has_fields, is_there
+
+--- How messages name a table's node.
+---@param node table
+---@return string
+function M.step_of(node) return "debezium at " .. node.line end
 
 --- Whether a message is about no row: a tombstone with a schema, a heartbeat, the bounds of a
 --- transaction, or a change of the schema.
@@ -87,10 +93,10 @@ end
 local json = abi.new_buffer(TEXT_MAX)
 
 --- The JSON text of a record. That of a Lua table is valid until the next call.
----@param record any
+---@param record any one that has fields
 ---@return ffi.cdata* pointer, integer bytes
 function M.text_of(record)
-   if is_view(record) then
+   if type(record) == "cdata" then
       local text, size = views.text_of(record)
       return text, size
    end
@@ -114,31 +120,47 @@ end
 local tables = ffi.gc(C.mill_connect_tables_create(), C.mill_connect_tables_destroy)
 local known, known_count = {}, 0
 
----@param id number
+--- What is known of a table. For each tidemill.TableChoice, it also has whether it is chosen.
+---@class tidemill.DebeziumTable
+---@field name string? with all its parts, such as "server.shop.public.orders"
+---@field keys table the own keys of its versions: of a whole event, and of a partial one
+
+---@param name string?
+---@return tidemill.DebeziumTable
+local function new_table(name) return { name = name, keys = { name, (name or "") .. PARTIAL } } end
+
+M.NO_TABLE = new_table(nil)
+
+---@param id number|string
 ---@param source table
----@return table
+---@return tidemill.DebeziumTable
 local function learn(id, source)
    if known_count == KNOWN_MAX then known, known_count = {}, 0 end
-   known[id], known_count = { name = name_of(source) }, known_count + 1
+   known[id], known_count = new_table(name_of(source)), known_count + 1
    return known[id]
 end
 
---- What is known of a table: its `name`, and for each tidemill.TableChoice whether it is chosen.
 ---@param source table a view
----@return table
-local function table_of(source)
+---@return tidemill.DebeziumTable
+---@return ffi.cdata* text, integer bytes of the source
+local function table_of_view(source)
    local text, size = views.text_of(source)
    local id = C.mill_connect_table_id(tables, text, size)
-   return known[id] or learn(id, source)
+   return known[id] or learn(id, source), text, size
 end
 
---- The name of an event's table with all its parts, such as "server.shop.public.orders".
----@param event table?
----@return string? name nil if the event names none
-function M.full_name(event)
-   local source = event and event.source ---@type any
-   if is_view(source) then return table_of(source).name end
-   return has_fields(source) and name_of(source) or nil
+--- The table of an event, and the JSON of its `source`. A Lua table is encoded only with an `lsn`.
+---@param source any
+---@return tidemill.DebeziumTable
+---@return ffi.cdata*|string|nil text, integer bytes
+function M.table_of(source)
+   if is_view(source) then
+      local found, text, size = table_of_view(source)
+      return found, text, size
+   end
+   if not has_fields(source) then return M.NO_TABLE, nil, 0 end
+   local name, text = name_of(source), source.lsn and records.json.encode(source)
+   return name and (known[name] or learn(name, source)) or M.NO_TABLE, text, text and #text or 0
 end
 
 --- The option `table`. For each table's name that it may end with: true if that is all of it, or
@@ -193,8 +215,10 @@ end
 function M.is_of_table(event, choice)
    local source = event.source
    if not is_view(source) then return (decide(source, choice)) end
-   local found = table_of(source)
-   if found[choice] == nil then found[choice] = decide(source, choice) end
+   local found = table_of_view(source)
+   local is_chosen = found[choice]
+   if is_chosen ~= nil then return is_chosen end
+   found[choice] = decide(source, choice)
    return found[choice]
 end
 

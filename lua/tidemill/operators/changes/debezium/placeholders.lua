@@ -2,6 +2,7 @@
 --- One of the user's own is replaced with Debezium's default, so later steps know only that.
 local abi = require "tidemill.abi"
 local codings = require "tidemill.api.text.codings"
+local doubts = require "tidemill.api.doubts"
 local events = require "tidemill.operators.changes.debezium.events"
 local options = require "tidemill.api.options"
 local records = require "tidemill.values.records"
@@ -21,8 +22,10 @@ local M = {}
 M.DEFAULT = "__debezium_unavailable_value"
 
 local ROW_BYTES_MAX = 16 * 2 ^ 20
-local LARGE_BYTES = 1000 -- LOSS_ROW_BYTES_MIN
-local TABLES_MAX = 64 -- whose doubts are ended: doubts.c remembers only so many topics
+local FOUND_BYTES_MAX = 128
+local FOUND = "debezium: the JSON column %q has the text %q, which can only be the connector's "
+   .. "placeholder for an unchanged value. This row keeps its values, but in other rows the text "
+   .. "cannot be told from data. Write placeholder = %q"
 
 local made = abi.new_buffer(ROW_BYTES_MAX)
 
@@ -47,6 +50,19 @@ function M.forms_of(given)
       "" }, "\n")
 end
 
+--- An event with the default placeholder in place of another.
+---@param event table
+---@param forms string
+---@return table event
+local function rename(event, forms)
+   local text, size = text_of(event.after)
+   C.mill_buffer_clear(made)
+   if not C.mill_placeholders_rename(made, text, size, forms) then return event end
+   if C.mill_buffer_failed(made) then error("the row is larger than 16 MiB", 0) end
+   return { op = event.op, source = event.source, before = event.before,
+      after = views.of_kept(made_text()) }
+end
+
 --- Makes a function like events.of, which puts the default placeholder in place of the user's own.
 ---@param forms string
 ---@return fun(message: any): table?
@@ -54,13 +70,21 @@ function M.renamer(forms)
    return function(message)
       local event = events.of(message)
       if not (event and has_fields(event.after)) then return event end
-      local text, size = text_of(event.after)
-      C.mill_buffer_clear(made)
-      if not C.mill_placeholders_rename(made, text, size, forms) then return event end
-      if C.mill_buffer_failed(made) then error("the row is larger than 16 MiB", 0) end
-      return { op = event.op, source = event.source, before = event.before,
-         after = views.of_kept(made_text()) }
+      return (rename(event, forms))
    end
+end
+
+--- PostgreSQL stores only valid JSON, so another text in such a column is the placeholder.
+---@param event table
+---@param column string of JSON, whose value is not
+---@return table? event with the default placeholder; nil if the text cannot be one
+function M.rename_found(event, column)
+   local text, source = event.after[column], event.source
+   local is_changed = event.op ~= "r" and has_fields(source) and source.connector == "postgresql"
+   if not is_changed or type(text) ~= "string" or #text > FOUND_BYTES_MAX then return nil end
+   if text:find('^%s*[%[{"%d%-]') then return nil end -- the server may accept more JSON than we do
+   doubts.say("found placeholder " .. text, FOUND:format(column, text, text))
+   return (rename(event, M.forms_of("hex:" .. codings.hex.encode(text))))
 end
 
 --- A row with null in place of its placeholders; nil if it has none.
@@ -83,38 +107,6 @@ function M.columns_of(row)
       if is_there(row[name]) and not is_there(cleared[name]) then names[#names + 1] = name end
    end
    return names, cleared
-end
-
---- The topics of the two warnings of changes/debezium/losses.h. Only who has not named the
---- placeholder gets the second.
----@param node table of the table
----@return string? of_null, string? of_marker
-function M.doubts_of(node)
-   if not node.reads_envelopes then return nil, nil end
-   return "null for a large value at " .. node.line,
-      not node.placeholder and "other placeholder at " .. node.line or nil
-end
-
---- Makes the function that ends those doubts for a table, at an update with all of a large row in
---- `before`. Such a table sends all values. Its name follows the topic, as in changes/latest.c.
----@param _ table the linker
----@param node table of the table
----@return table made
-function M.make(_, node)
-   local is_whole, count, count_max = {}, 0, node.is_one_table and 1 or TABLES_MAX
-   local function see(event)
-      local before = count < count_max and event and event.before
-      if not has_fields(before) then return end
-      local name = not node.is_one_table and events.full_name(event) or ""
-      if is_whole[name] then return end
-      local size = select(2, text_of(before)) -- converting may double it
-      if size < LARGE_BYTES / 2 or not has_fields(event.after) then return end
-      for _, topic in ipairs { M.doubts_of(node) } do
-         if topic then C.mill_doubt_found(topic .. " " .. name) end
-      end
-      is_whole[name], count = true, count + 1
-   end
-   return { see = see }
 end
 
 return M

@@ -1,30 +1,26 @@
 --- The rows of `debezium` for join_latest, which reads each event and not the stored table
---- (operators/state/table_versions.lua). So it warns where a row would need the stored ones.
+--- (operators/state/table_versions.lua). The join keeps each row's last version for itself.
 local abi = require "tidemill.abi"
 local doubts = require "tidemill.api.doubts"
 local events = require "tidemill.operators.changes.debezium.events"
+local losses = require "tidemill.operators.changes.debezium.losses"
 local placeholders = require "tidemill.operators.changes.debezium.placeholders"
+local records = require "tidemill.values.records"
 
 local C = abi.C
 
 local M = {}
 
-local PLACEHOLDER = "debezium at %s: an event has Debezium's placeholder for an unchanged value, "
-local AFTER_STEPS = PLACEHOLDER .. "and the steps before join_latest read each event alone, so "
-   .. "there %s. Move them after the join, or give the table REPLICA IDENTITY FULL"
-local UNKNOWN = PLACEHOLDER .. "and join_latest has no earlier value, as after a change of the "
-   .. "key. So %s. Give the table REPLICA IDENTITY FULL, and update the row"
+local UNKNOWN = "debezium at %s: an event has Debezium's placeholder for an unchanged value, and "
+   .. "join_latest has no earlier value, as after a change of the key. So %s. Give the table "
+   .. "REPLICA IDENTITY FULL, and update the row"
+local AFTER_STEPS = "debezium at %s: an event has Debezium's placeholder for an unchanged value, "
+   .. "and the steps before join_latest get it in place of the value. Write schema = true, or move "
+   .. "them after the join"
 local TABLES = "debezium at %s: it reads several tables, such as %q, and in join_latest their rows "
    .. 'replace each other if they have the same key. Choose one with the option table, or add '
    .. '"source.db", "source.table" or the like to key. If no two have the same key, write '
    .. "one_table = true"
-
----@param node table
----@param text string
-local function say_placeholder(node, text)
-   doubts.say("joined placeholder at " .. node.line,
-      text:format(node.line, node.converts and "the column is null" or "the placeholder stays"))
-end
 
 --- Makes the `lacking` of a tidemill.History.
 ---@param node table of the table
@@ -36,23 +32,38 @@ function M.finder(node)
    end
 end
 
+--- Warn of what a partial event may have lost. Its placeholders are put back, as they end doubts.
+---@param node table of the table
+---@param key any
+---@param row table?
+---@param names string[]?
+---@param last table
+local function judge(node, key, row, names, last)
+   if not losses.may_be_large(last) then return end
+   local sent = row and records.copy(row)
+   for _, name in ipairs(names or {}) do sent[name] = placeholders.DEFAULT end
+   losses.judge(node, key, sent, last)
+end
+
 --- Makes the `fill` of a tidemill.History.
 ---@param node table of the table
----@return fun(row: table, names: string[], last: table?)
+---@return tidemill.Refill
 function M.filler(node)
-   return function(row, names, last)
+   return function(key, row, names, last, is_partial)
+      if is_partial and last then judge(node, key, row, names, last) end
+      if not (row and names) then return end
       for _, name in ipairs(names) do
          if last and last[name] ~= nil then
             row[name] = last[name]
          else
-            say_placeholder(node, UNKNOWN)
+            doubts.say("joined placeholder at " .. node.line, UNKNOWN:format(node.line,
+               node.converts and "the column is null" or "the placeholder stays"))
          end
       end
    end
 end
 
---- Makes the function that gives the row of an event; nil for a delete. A row that goes directly to
---- the join keeps its placeholders, for `fill`.
+--- Makes the function that gives the row of an event; nil for a delete.
 ---@param _ table the linker
 ---@param node table of the table
 ---@return table made
@@ -71,12 +82,12 @@ function M.make(_, node)
    function made.row_of(event, is_direct)
       local row = event and event.after
       if not events.has_fields(row) then return nil end
-      local name = watches_tables and events.full_name(event)
+      local name = watches_tables and events.table_of(event.source).name
       if name and name ~= last then see_table(name) end
-      local cleared = not is_direct and placeholders.cleared(row)
-      if not cleared then return row end
-      say_placeholder(node, AFTER_STEPS)
-      return node.converts and cleared or row
+      if not is_direct and placeholders.cleared(row) then
+         doubts.say("placeholder in steps at " .. node.line, AFTER_STEPS:format(node.line))
+      end
+      return row
    end
    return made
 end

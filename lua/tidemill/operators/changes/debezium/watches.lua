@@ -8,6 +8,8 @@ local schemas = require "tidemill.operators.changes.debezium.schemas"
 local summary = require "tidemill.analysis.summary"
 local unseen = require "tidemill.api.unseen"
 
+local step_of = events.step_of
+
 local M = {}
 
 -- A table may come long after the others, so its absence is never reported at once, and a snapshot
@@ -17,15 +19,11 @@ local TABLES_SHOWN, COLUMNS_SHOWN = 100, 5
 local IN_SNAPSHOT = { ["true"] = true, first = true, first_in_data_collection = true,
    last_in_data_collection = true }
 
----@param node table of the table
----@return string
-local function label_of(node) return "debezium at " .. node.line end
-
 --- The watch for the option `table`; nil without it.
 ---@param node table
 ---@return tidemill.Watch?
 function M.of_table(node)
-   return node.only_table and unseen.name { step = label_of(node), name = node.only_table,
+   return node.only_table and unseen.name { step = step_of(node), name = node.only_table,
       kind = "table", holder = "event", effect = "so it has no rows" }
 end
 
@@ -85,7 +83,7 @@ end
 
 ---@param watch tidemill.DebeziumWatch
 ---@param source table
-local function miss_table(watch, source)
+local function add_other(watch, source)
    local is_qualified = watch.node.only_table:find(".", 1, true)
    local before = is_qualified and (source.schema or source.db)
    local name = (type(before) == "string" and before .. "." or "") .. tostring(source.table)
@@ -93,9 +91,16 @@ local function miss_table(watch, source)
    if not others[name] and #others < TABLES_SHOWN then
       others[#others + 1], others[name] = name, true
    end
-   if watch.misses < (IN_SNAPSHOT[source.snapshot] and MISSES_IN_SNAPSHOT or MISSES_MAX) then
+end
+
+---@param watch tidemill.DebeziumWatch
+---@param source table
+local function miss_table(watch, source)
+   if watch.misses == MISSES_MAX then return end
+   add_other(watch, source)
+   if watch.misses < MISSES_IN_SNAPSHOT or not IN_SNAPSHOT[source.snapshot] then
       watch.misses = watch.misses + 1
-      watch.table:missed(others)
+      watch.table:missed(watch.others)
    end
 end
 
@@ -117,10 +122,10 @@ local function say_types(node, columns)
          parts[#parts + 1] = ("%q has %s"):format(name, columns.types[name].what)
       end
    end
-   doubts.say("types of " .. label_of(node), ("%s: by the events' schema, %s. To get dates and "
+   doubts.say("types of " .. step_of(node), ("%s: by the events' schema, %s. To get dates and "
       .. "decimals as job:postgres gives them, whatever the connector's decimal.handling.mode and "
       .. "time.precision.mode, write schema = true. To keep the values, write schema = false")
-      :format(label_of(node), table.concat(parts, ", ")))
+      :format(step_of(node), table.concat(parts, ", ")))
 end
 
 ---@param watch tidemill.DebeziumWatch
@@ -140,20 +145,20 @@ local function see_flags(watch, message, row, i)
       or ("row[%q]"):format(flag.name)
    doubts.say("condition " .. flag.line .. flag.name, ("%s: the column %q has the number 0, as "
       .. "MySQL sends a boolean, and %s uses it as a condition, where 0 counts as true. Write %s "
-      .. "== 1; or to ask whether it is there, %s ~= nil"):format(label_of(watch.node), flag.name,
+      .. "== 1; or to ask whether it is there, %s ~= nil"):format(step_of(watch.node), flag.name,
       flag.line, code, code))
 end
 
 ---@param watch tidemill.DebeziumWatch
----@param source table
+---@param event table
 ---@return boolean is_chosen
-local function see_table(watch, source)
-   local is_chosen = events.is_chosen(source, watch.node.choice[source.table])
+local function see_table(watch, event)
+   local is_chosen = events.is_of_table(event, watch.node.choice)
    if watch.table and is_chosen then
       watch.table:found()
       watch.table = nil
    elseif watch.table then
-      miss_table(watch, source)
+      miss_table(watch, event.source)
    end
    return is_chosen
 end
@@ -163,7 +168,7 @@ end
 local function look(watch, message)
    local event, node = events.of(message), watch.node
    if not event or event.op == "m" then return end
-   if node.choice and not see_table(watch, event.source) then return end
+   if node.choice and not see_table(watch, event) then return end
    local row = event.after
    if not events.has_fields(row) then return end
    if next(watch.keys) then see_keys(watch, row) end
@@ -182,7 +187,7 @@ function M.make(_, node)
    local watch = { is_open = true, node = node, table = M.of_table(node), keys = {}, misses = 0,
       others = {}, flags = {}, doubts_types = node.converts == nil }
    for _, name in ipairs(node.key_names) do
-      watch.keys[name] = not name:find("^source%.") and unseen.name { step = label_of(node),
+      watch.keys[name] = not name:find("^source%.") and unseen.name { step = step_of(node),
          name = name, holder = "row", effect = "so all events are dead letters" } or nil
    end
    for name, line in pairs(M.flags_after(node)) do
