@@ -11,6 +11,9 @@ enum position_way position_guard_judge(const struct position_guard *g, enum posi
     if (position_guard_may_refuse(g)) {
         return POSITION_REFUSE;
     }
+    if (f == POSITION_SUSPECT && !g->is_reread && g->has_state == g->keeps_state) {
+        return g->is_strict ? POSITION_REFUSE : POSITION_GO_ON;
+    }
     return f == POSITION_IN_DOUBT && g->is_named ? POSITION_GO_ON : POSITION_START;
 }
 
@@ -23,8 +26,15 @@ void position_guard_note_records(struct position_guard *g)
 static int refuse(const struct position_guard *g, enum position_finding f, const char *why,
                   struct error *e)
 {
-    const char *harm = f == POSITION_ON_OTHER_DATA
-                           ? "Going on would skip records, and the job's state is of the old data"
+    if (!g->has_state) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s. Going on may skip records. Run or reload with one of:\n"
+                         "   to go on from the position:  --adopt %s\n"
+                         "   to read from the start:      --reread %s",
+                         why, g->name, g->name);
+    }
+    const char *harm = f == POSITION_ON_OTHER_DATA || f == POSITION_SUSPECT
+                           ? "Going on may skip records, and the job's state is of the old data"
                            : "From the start, it may count records twice in the job's state";
     bool has_position = f != POSITION_MISSING;
     return error_set(e, MILL_EREFUSED,

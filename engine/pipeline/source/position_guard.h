@@ -7,6 +7,10 @@
  *     that it cannot tell    go on      refuse                   go on if it is named, else start
  *     an unfit position      go on      refuse                   start
  *     a missing position     -          refuse                   start
+ *     signs of other data    go on      refuse                   go on; but see below
+ *
+ * Mere signs are no reason to give all records again. So v2 refuses them also without a state, and
+ * starts only if the command line has emptied the state.
  *
  * job/start/positions.h makes a guard for each source, at a start and in a reload. Pure.
  */
@@ -32,7 +36,8 @@ enum position_finding {
     POSITION_ON_OTHER_DATA,
     POSITION_IN_DOUBT,
     POSITION_UNFIT,
-    POSITION_MISSING /**< records were read, but no position tells which */
+    POSITION_SUSPECT, /**< the data may be other data, or may only have changed */
+    POSITION_MISSING  /**< records were read, but no position tells which */
 };
 
 enum position_way { POSITION_GO_ON, POSITION_START, POSITION_REFUSE };

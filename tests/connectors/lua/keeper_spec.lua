@@ -2,12 +2,13 @@
 -- played session and engine, for a source whose target is 1.
 local keeper = require "tidemill.connectors.lua.keeper"
 
-local OTHER, DOUBT, UNFIT = 0, 1, 2
+local OTHER, DOUBT, UNFIT, SUSPECT = 0, 1, 2, 3
 
 --- @return table the position to read from, the bookmark, and the finding
-local function check(stored, is_same, way, id)
+local function check(stored, is_same, way, id, is_addressed)
    local finding
-   local use = { definition = { name = "c" }, options = { id = id } }
+   local use = { definition = { name = "c", target = not is_addressed and tostring or nil },
+      options = { id = id } }
    local k = keeper.new(use, "1", function(name, request)
       if name == "give" then stored = request.position end
       if name ~= "judge" then return stored end
@@ -18,6 +19,7 @@ local function check(stored, is_same, way, id)
    function session.mask(_, text) return text end
    function session:recognize()
       if not self.position then return nil end
+      if is_same == "suspect" then return false, nil, true end
       if type(is_same) == "string" then return self.position == is_same end
       return is_same
    end
@@ -35,6 +37,13 @@ it("obeys the engine on other data, and remembers an adoption", function()
    assert.same({ nil, "c v1 1\n", OTHER }, check("c v1 1\n7", false, "start"))
    assert.same({ "7", "c v1 1 adopted\n7", OTHER }, check("c v1 1\n7", false, "on"))
    assert.same({ "7", "c v1 1 adopted\n7" }, check("c v1 1 adopted\n7", false))
+end)
+
+it("asks about suspect data, and about other data at another address", function()
+   assert.same({ "refused", "c v1 1\n7", SUSPECT }, check("c v1 1\n7", "suspect"))
+   assert.same({ "refused", "c v1 2\n7", OTHER }, check("c v1 2\n7", false, nil, nil, true))
+   assert.same({ nil, "c v1 1\n\nc v1 2\n7", OTHER },
+      check("c v1 2\n7", false, "start", nil, true))
 end)
 
 it("asks about another version, id, or a target that it cannot tell", function()

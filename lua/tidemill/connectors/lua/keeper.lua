@@ -6,15 +6,18 @@ local bookmark = require "tidemill.connectors.lua.bookmark"
 local M = {}
 
 -- enum position_finding
-local ON_OTHER_DATA, IN_DOUBT, UNFIT = 0, 1, 2
+local ON_OTHER_DATA, IN_DOUBT, UNFIT, SUSPECT = 0, 1, 2, 3
 
 local OF_ANOTHER_ID = "its position is of another id"
 local OF_ANOTHER_TARGET = "its position is of another target, which may have the same records"
+local OF_OTHER_DATA = "its position is of other data"
+local MAY_BE_OF_OTHER_DATA = "its position seems to be of other data"
 local LOST = "it has read this target before, and has only the position of a later one"
 
 ---@class tidemill.PositionKeeper: table
 ---@field now tidemill.KeptPosition what the script has; without a position
 ---@field kept tidemill.KeptPosition[] as in the log
+---@field is_addressed boolean the target is a URL, which does not say what data is meant
 ---@field call tidemill.ConnectorCall
 local Keeper = {}
 Keeper.__index = Keeper
@@ -28,6 +31,7 @@ function M.new(use, target, call)
    return setmetatable({
       now = { maker = ("%s v%d"):format(c.name, c.version or 1), target = target,
          id = use.options.id },
+      is_addressed = c.target == nil,
       kept = bookmark.decode((call("position"))), call = call,
    }, Keeper)
 end
@@ -113,22 +117,39 @@ function Keeper:adopt_or_leave(session, finding, why)
    self:leave_target(session)
 end
 
+---@param finding string
+---@param why any from the connector
+---@return string
+local function with_reason(finding, why) return finding .. (why and ": " .. tostring(why) or "") end
+
+--- The source has not read the script's target before, and cannot simply go on. Other data under
+--- another name is new input. At another address, it replaces the data of the position.
+---@param session table of session.lua
+---@param is_same boolean? from `recognize`
+---@param why any
+function Keeper:enter_target(session, is_same, why)
+   local last = self.kept[1]
+   local has_new_id = last.id ~= self.now.id
+   if is_same == false and self.is_addressed and not has_new_id then
+      return self:adopt_or_leave(session, ON_OTHER_DATA, with_reason(OF_OTHER_DATA, why))
+   end
+   if is_same == false or not last.position then return self:leave_target(session) end
+   self:adopt_or_leave(session, IN_DOUBT, has_new_id and OF_ANOTHER_ID or OF_ANOTHER_TARGET)
+end
+
 --- The position is of another target.
 ---@param session table of session.lua
 function Keeper:check_moved(session)
-   local last, is_same = self.kept[1], session:recognize()
-   local has_new_id = last.id ~= self.now.id
+   local last, is_same, why = self.kept[1], session:recognize()
    local earlier = self:take_earlier()
-   if is_same and not has_new_id then return self:store(session, last.position) end
+   if is_same and last.id == self.now.id then return self:store(session, last.position) end
    if earlier and earlier.position and earlier.maker == self.now.maker then
       return self:return_to(session, earlier)
    elseif earlier then
       table.insert(self.kept, earlier) -- a refusal must not forget it
       return self:adopt_or_leave(session, UNFIT, LOST)
-   elseif is_same == false or not last.position then
-      return self:leave_target(session)
    end
-   self:adopt_or_leave(session, IN_DOUBT, has_new_id and OF_ANOTHER_ID or OF_ANOTHER_TARGET)
+   self:enter_target(session, is_same, why)
 end
 
 --- Call this before each `read`. It may change the session's position, and raises a refusal.
@@ -141,12 +162,12 @@ function Keeper:check(session)
          ("its position is from %s, and this is %s"):format(last.maker, self.now.maker))
    end
    if last.target ~= self.now.target then return self:check_moved(session) end
-   local is_same, why = session:recognize()
+   local is_same, why, is_unsure = session:recognize()
    if is_same ~= false then
       last.is_adopted = false
    elseif not last.is_adopted then
-      self:adopt_or_drop(session, ON_OTHER_DATA,
-         "its position is of other data" .. (why and ": " .. tostring(why) or ""))
+      self:adopt_or_drop(session, is_unsure and SUSPECT or ON_OTHER_DATA,
+         with_reason(is_unsure and MAY_BE_OF_OTHER_DATA or OF_OTHER_DATA, why))
    end
 end
 

@@ -184,11 +184,12 @@ end
 --- Ask the connector whether its server has the data of the position.
 ---@return boolean? is_same nil if it cannot tell
 ---@return string? why
+---@return boolean? is_unsure the data may only have changed
 function Session:recognize()
    if not (self.connector.recognize and self.position) then return nil end
    local is_same, why = self.connector.recognize(self.o, self:last_position(), self.net)
    if is_same == nil then return checked(nil, why) end
-   return is_same ~= false, why
+   return is_same ~= false and is_same ~= "suspect", why, is_same == "suspect"
 end
 
 --- Without a job, the server stays the same, so any doubt is the connector's mistake.

@@ -1,4 +1,4 @@
-/* Goal: only v2 with a kept state refuses, and a refusal names just the ways that can work.
+/* Goal: only v2 refuses, and a refusal names just the ways that can work.
  * Method: the table of the header, row by row. */
 #include <string.h>
 
@@ -27,9 +27,19 @@ static void each_finding_has_its_way(void **state)
         g = strict;
         g.is_strict = false;
         g.is_named = true;
-        assert_int_equal(position_guard_judge(&g, f),
-                         f == POSITION_IN_DOUBT ? POSITION_GO_ON : POSITION_START);
+        bool is_unsure = f == POSITION_IN_DOUBT || f == POSITION_SUSPECT;
+        assert_int_equal(position_guard_judge(&g, f), is_unsure ? POSITION_GO_ON : POSITION_START);
     }
+}
+
+static void signs_of_other_data_are_refused_without_a_state_too(void **state)
+{
+    (void)state;
+    struct error e;
+    struct position_guard g = {.name = "n", .is_strict = true};
+    assert_int_equal(position_guard_explain(&g, POSITION_SUSPECT, "why", &e), MILL_EREFUSED);
+    assert_non_null(strstr(e.message, "--adopt n\n"));
+    assert_null(strstr(e.message, "state"));
 }
 
 static void a_missing_position_cannot_be_adopted(void **state)
@@ -47,6 +57,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_finding_has_its_way),
+        cmocka_unit_test(signs_of_other_data_are_refused_without_a_state_too),
         cmocka_unit_test(a_missing_position_cannot_be_adopted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
