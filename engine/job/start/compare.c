@@ -8,7 +8,6 @@
 #include "job/start/catalog/catalog_store.h"
 #include "job/start/meanings.h"
 #include "job/start/positions.h"
-#include "job/start/queried_forms.h"
 #include "job/start/recorded_match.h"
 #include "job/start/removed.h"
 #include "job/start/script_link.h"
@@ -279,7 +278,6 @@ static int match(struct job *job, struct error *e)
     }
     if (rc == 0) {
         meanings_keep_histories(job);
-        queried_forms_repeat_rows(job);
     }
     bool is_decided = job->options.is_as_recorded || job->options.members != NULL;
     rc = rc == 0 && !is_decided ? state_changes_decide(job, e) : rc;

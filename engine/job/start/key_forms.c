@@ -36,8 +36,9 @@ static int check_stage(struct queried_forms *forms, uint32_t stage, const struct
                          " in the same edit",
                          now->target);
     }
-    OWNED char *what = NULL;
-    int rc = queried_forms_find(forms, stage, &what, e);
+    struct reformed found;
+    int rc = queried_forms_find(forms, stage, &found, e);
+    OWNED char *what = found.what;
     return what == NULL ? rc
                         : error_set(e, MILL_EREFUSED, "%s: as a key, %s. " RISK " in the same edit",
                                     now->target, what);

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/secret.h"
 #include "base/text.h"
-#include "job/start/meanings.h"
 #include "job/start/readings.h"
 #include "pipeline/client/lookup/query_ops.h"
 
@@ -39,13 +38,14 @@ static int ask(struct queried_forms *f, const struct settings *query, const char
     }
     OWNED char *hidden = secret_hide(why.message);
     return error_set(e, MILL_EREFUSED,
-                     "%s: a move between editions needs the types of the query's columns. Try "
+                     "%s: a move between editions needs the types of its columns. Try "
                      "again when the server tells them: %s",
                      label, hidden);
 }
 
 /* @param line  of the setting, without its end */
-static int check_line(struct queried_forms *f, const char *line, char **what, struct error *e)
+static int check_line(struct queried_forms *f, const char *line, struct reformed *found,
+                      struct error *e)
 {
     const struct graph *g = f->job->options.graph;
     bool is_side = slice_starts_with(slice_of(line), "side ");
@@ -56,32 +56,35 @@ static int check_line(struct queried_forms *f, const char *line, char **what, st
     const char *label =
         is_side ? g->sides[index].label : g->operators[g->stages[index].operator_id].label;
     const struct texts *columns = NULL;
-    int rc = ask(f, is_side ? &g->sides[index].settings : &g->stages[index].settings, label,
-                 &columns, e);
-    for (uint32_t i = 0; rc == 0 && *what == NULL && i + 1 < columns->count; i += 2) {
+    const struct settings *query = is_side ? &g->sides[index].settings : &g->stages[index].settings;
+    int rc = ask(f, query, label, &columns, e);
+    for (uint32_t i = 0; rc == 0 && found->what == NULL && i + 1 < columns->count; i += 2) {
         if (*name == '\0' || strcmp(name, columns->items[i]) == 0) {
-            *what = text_format("it %s the column \"%s\" of %s, and %s has another form in this "
-                                "edition",
-                                *name == '\0' ? "may keep" : "keeps", columns->items[i], label,
-                                columns->items[i + 1]);
+            found->is_in_past = settings_flag(query, "has_forms_in_past");
+            found->what =
+                text_format("it %s the column \"%s\" of %s, and %s has another form in this "
+                            "edition",
+                            *name == '\0' ? "may keep" : "keeps", columns->items[i], label,
+                            columns->items[i + 1]);
         }
     }
     return rc;
 }
 
-int queried_forms_find(struct queried_forms *f, uint32_t stage, char **what, struct error *e)
+int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed *found,
+                       struct error *e)
 {
     const struct job *job = f->job;
     const char *lines = settings_text(&job->options.graph->stages[stage].settings, "queried");
-    *what = NULL;
+    *found = (struct reformed){0};
     if (lines == NULL || job_reads_given(job) || readings_find_move(job) == MOVE_NONE) {
         return 0;
     }
     int rc = 0;
-    for (size_t size = 0; *lines != '\0' && rc == 0 && *what == NULL; lines += size + 1) {
+    for (size_t size = 0; *lines != '\0' && rc == 0 && found->what == NULL; lines += size + 1) {
         size = strcspn(lines, "\n");
         OWNED char *line = memory_copy(lines, size);
-        rc = check_line(f, line, what, e);
+        rc = check_line(f, line, found, e);
     }
     return rc;
 }
@@ -92,15 +95,4 @@ void queried_forms_deinit(struct queried_forms *f)
         texts_clear(&f->answers[i].columns);
     }
     memory_free(f->answers);
-}
-
-void queried_forms_repeat_rows(struct job *job)
-{
-    const struct graph *g = job->options.graph;
-    for (uint32_t i = 0; i < g->ledger_count; i++) {
-        if (settings_flag(&g->stages[g->ledgers[i].reader].settings, "repeats_in_move") &&
-            readings_find_move(job) != MOVE_NONE) {
-            meanings_own_graph(job)->ledgers[i].repeats_refresh = true;
-        }
-    }
 }

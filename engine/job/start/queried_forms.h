@@ -4,8 +4,8 @@
  * server is asked for the types.
  *
  * The setting `queried` of a stage has a line "stage INDEX COLUMN" or "side INDEX COLUMN" for each
- * column that it keeps of a lookup or a side table. An empty name stands for all columns.
- * lua/tidemill/compile/queried.lua writes it.
+ * column that it keeps of a lookup, a followed table or a side table. An empty name stands for all
+ * columns. lua/tidemill/compile/queried.lua writes it.
  *
  * @thread the coordinator
  */
@@ -23,19 +23,17 @@ struct queried_forms {
     uint32_t capacity;
 };
 
-/**
- * Find a column whose values a stage has stored in another form than it gets now. It blocks, but
- * only in a move between editions.
- * @param stage  has a stored state
- * @param what  out: a phrase about the column; or NULL. @owns the caller
- * @return 0; MILL_EREFUSED: a server does not tell
- */
-int queried_forms_find(struct queried_forms *f, uint32_t stage, char **what, struct error *e);
-void queried_forms_deinit(struct queried_forms *f);
+/** A column whose values a stage has stored in another form than it gets now. */
+struct reformed {
+    char *what;      /**< a phrase about it; NULL: no column was found. @owns the caller */
+    bool is_in_past; /**< the job's past has the old form too, so a rebuild would not help */
+};
 
 /**
- * Changing rows keep the answers of their lookups. So in a move, have the refresh repeat all rows
- * to the stages with the setting `repeats_in_move`, which lead to such a lookup. Call it after the
- * match.
+ * Look for such a column. It blocks, but only in a move between editions.
+ * @param stage  has a stored state
+ * @return 0; MILL_EREFUSED: a server does not tell
  */
-void queried_forms_repeat_rows(struct job *job);
+int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed *found,
+                       struct error *e);
+void queried_forms_deinit(struct queried_forms *f);

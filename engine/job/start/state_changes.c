@@ -158,12 +158,22 @@ static int compare_queried(struct deciding *d, struct queried_forms *forms, stru
         find_override(d->job, OVERRIDE_RESET_STATE, d->state) != NULL) {
         return 0;
     }
-    OWNED char *what = NULL;
-    int rc = queried_forms_find(forms, d->state->index, &what, e);
-    if (what != NULL) {
-        readings_raise(&d->change->lineage, LINEAGE_CHANGED, what);
+    struct reformed found;
+    int rc = queried_forms_find(forms, d->state->index, &found, e);
+    OWNED char *what = found.what;
+    if (what == NULL) {
+        return rc;
     }
-    return rc;
+    if (found.is_in_past && rebuilds(d->job) && !job_reads_recorded(d->job) && !is_empty(d)) {
+        OWNED char *word = text_shell_word(d->state->identity);
+        return error_set(e, MILL_EREFUSED,
+                         "%s: %s. The job's past has the old form too, so the state cannot be "
+                         "rebuilt. The table is read again: with --reset-state %s, the state "
+                         "begins with its current rows. --keep-state %s keeps both forms",
+                         d->state->line, what, word, word);
+    }
+    readings_raise(&d->change->lineage, LINEAGE_CHANGED, what);
+    return 0;
 }
 
 /* An operator that takes rows back has the names of its aggregates in its ledger too. */

@@ -1,5 +1,6 @@
 --- Finds the columns of queries that a state keeps, if their server gives some types another form
---- in each edition. Such a lookup or side table has the setting `keeps_values`, true or false.
+--- in each edition. Such a lookup or side table has the setting `keeps_values`, true or false. The
+--- rows of a stage with `column_types` are those of a query too, which its settings have.
 ---
 --- Only the server knows the types, so engine/job/start/queried_forms.h asks it in a move.
 local collections = require "tidemill.values.collections"
@@ -31,7 +32,8 @@ end
 ---@return string? query
 ---@return boolean? is_table the term is a side table, whose fields are rows
 function Finder:query_of(term)
-   if self.answers[term] then return self.answers[term] end
+   local known = self.answers[term] or self.counts_tables and self.table_rows[term]
+   if known then return known end
    if term.op == "constant" then
       return query_of_table(tables.planned_of(library.side_table_in(term.value))), true
    end
@@ -70,10 +72,12 @@ function Finder:add(found, term, seen)
 end
 
 --- The setting `queried` of a stage. One that the planner has derived keeps its rows by their keys.
+--- A followed table is read again, which corrects the stages that go by its current rows.
 ---@param node table
 ---@return string?
 function Finder:describe(node)
    local found, seen, t = {}, {}, self.traced:trace(node)
+   self.counts_tables = not (node.reads_changes or node.judges_rows)
    for _, item in ipairs(t.items) do
       if IS_KEPT[item.role] then self:add(found, item.term, seen) end
    end
@@ -83,19 +87,28 @@ function Finder:describe(node)
    return next(found) and table.concat(collections.sorted_keys(found)) or nil
 end
 
+---@param plan table
+---@param traced table its lineage
+---@return table finder
+local function new_finder(plan, traced)
+   local answers, table_rows = {}, {}
+   for i, stage in ipairs(plan.stages) do
+      local node, query = stage.node, ("stage %d"):format(i - 1)
+      if node.column_types then table_rows[traced:trace(node).rows[1].value] = query end
+      for _, row in ipairs(has_forms(node.server) and traced:trace(node).rows or {}) do
+         answers[terms.field(row.value, node.sets_field)] = query
+      end
+   end
+   return setmetatable({ traced = traced, answers = answers, table_rows = table_rows }, Finder)
+end
+
 --- Give the nodes of stages `queried`, for the setting.
 ---@param plan table
 ---@param traced table its lineage
 function M.mark(plan, traced)
-   local finder, has_any = setmetatable({ traced = traced, answers = {} }, Finder), false
+   local finder = new_finder(plan, traced)
+   local has_any = next(finder.answers) or next(finder.table_rows)
    for _, t in ipairs(plan.tables or {}) do has_any = has_any or has_forms(t.settings) end
-   for i, stage in ipairs(plan.stages) do
-      local node = stage.node
-      for _, row in ipairs(has_forms(node.server) and traced:trace(node).rows or {}) do
-         finder.answers[terms.field(row.value, node.sets_field)] = ("stage %d"):format(i - 1)
-         has_any = true
-      end
-   end
    for _, stage in ipairs(has_any and plan.stages or {}) do
       stage.node.queried = finder:describe(stage.node)
    end

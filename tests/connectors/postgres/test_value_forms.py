@@ -196,7 +196,8 @@ def test_changing_rows_get_the_forms_of_each_edition_from_a_lookup_and_a_table(p
     body = f"""local side = mill.table("{db.url()}", {{ query = "TABLE t", key = "id" }})
         local rows = job:file_stream("in", {{ format = "json" }}):key_by("n"):latest()
         rows:{looking_up(db)}:map_keys(|_, e| -> e.row.code):{count}:to_files("lookup")
-        rows:map_keys(|_, e| -> side[e.id].code):{count}:to_files("side")"""
+        rows:map_keys(|_, e| -> side[e.id].code):{count}:to_files("side")
+        rows:updates():{looking_up(db)}:running():first(|e| -> e.row.code):to_files("rebuilt")"""
     job = Follower(place, db, body)
     (place / "in").mkdir(exist_ok=True)
     if is_running:
@@ -222,5 +223,19 @@ def test_a_move_waits_for_the_types_of_a_query_unless_the_user_decides(place):
     job.edition = "tidemill.v2"
     job.save(body)
     db.run("ALTER TABLE t RENAME TO u")
-    job.run().exits(3).says("needs the types of the query's columns")
+    job.run().exits(3).says("needs the types of its columns")
     job.run("--keep-state", "n").says_not("needs the types")
+
+
+def test_a_move_rebuilds_no_state_from_the_old_forms_in_the_past_of_a_table(place):
+    db = Database(PRICES + "; ALTER TABLE t ADD name text DEFAULT 'x'")
+    job = Follower(place, db, """local t = db:table("t")
+        t:updates():running():first("price"):named("prices"):to_files("prices")
+        t:updates():running():first("name"):to_files("names")
+        t:running():max("price"):to_files("current")
+        t:alert { when = |r| -> r.id > 1 }:to_files("alerts")""")
+    job.run().exits(0)
+    place.write("job.lua", (place / "job.lua").read_text().replace('"tidemill"', '"tidemill.v2"'))
+    job.run().exits(3).says('keeps the column "price"').says("--reset-state prices")
+    job.run("--reset-state", "prices").exits(0)
+    check_equal(dict(job.lines("prices")), dict(db.run("SELECT id, price::numeric FROM t")), "prices")

@@ -63,8 +63,9 @@ static enum row_difference difference_of(struct ledgers *all, struct ledger *l,
         return narrowed_compare(&l->narrowed, &all->c->h->chunk.groups[id->group],
                                 (id->flags & (MILL_ROW_AGAIN | LEDGER_ROW_SAME)) != 0, old, new);
     }
-    bool repeats = id != NULL && ((l->plan->wants_repeats && (id->flags & MILL_ROW_AGAIN) == 0) ||
-                                  (l->is_refreshed && l->plan->repeats_refresh));
+    bool repeats =
+        id != NULL && l->plan->wants_repeats &&
+        ((id->flags & MILL_ROW_AGAIN) == 0 || (l->is_refreshed && l->plan->repeats_refresh));
     return !slice_equal(old, new) ? DIFFERS_IN_VALUE : repeats ? DIFFERS_IN_FORM : DIFFERS_NOT;
 }
 

@@ -70,11 +70,18 @@ local function fields_read(followed, plan)
    return (("\n" .. table.concat(collections.sorted_keys(need), "\n") .. "\n"):gsub("%z", ""))
 end
 
+--- A query with the columns of a table, whose types a move between editions needs.
+---@param name string
+---@return string
+local function query_of(name)
+   return ('TABLE "%s"'):format((name:gsub('"', '""'):gsub("%.", '"."', 1)))
+end
+
 ---@param node table
 ---@param plan table
 ---@return table
 function M.describe(node, plan)
-   local followed = node.followed
+   local followed, source = node.followed, node.followed.lines.node.settings
    subscribe(followed)
    if node.gives_versions then followed.lines.node.settings["stamped." .. followed.name] = true end
    return {
@@ -85,6 +92,8 @@ function M.describe(node, plan)
          copy_of = followed.lines.node.target .. " " .. followed.name,
          needs_time = node.event ~= nil, gives_versions = node.gives_versions,
          fields_read = fields_read(followed, plan),
+         server = "postgres", url = source.url, password = source.password,
+         timeout = source.timeout, query = query_of(followed.name), has_forms_in_past = true,
       },
    }
 end

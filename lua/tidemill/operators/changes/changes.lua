@@ -50,12 +50,12 @@ M.gives_changes, M.passes_keys = true, true
 function M.describe(node)
    return {
       has_state = true,
-      settings = { tells_time = not node.key_of, has_open_windows = node.has_open_windows,
-         repeats_in_move = node.repeats_in_move },
+      settings = { tells_time = not node.key_of, has_open_windows = node.has_open_windows },
    }
 end
 
---- A node with `key_of` leads rows through another stage (passing.lua).
+--- A node with `key_of` leads rows through another stage (passing.lua). With `marks_rows`, its
+--- ledgers tell each row from the same one without that, so all rows pass again when it changes.
 ---@param w table
 ---@param node table
 function M.gather(w, node)
@@ -65,7 +65,8 @@ function M.gather(w, node)
       w:add("local %s = %s(%s)", key, w:constant("key_of" .. node.id, node.key_of),
          w:arguments(node.key_of))
    end
-   rows.write(w, node, { key = key, id = rows.ID, in_window = true, time = rows.time_of(w, node) })
+   rows.write(w, node, { key = key, id = rows.ID, in_window = true, time = rows.time_of(w, node),
+      own_key = node.marks_rows and "true" })
 end
 
 ---@param linker table

@@ -47,10 +47,10 @@ local function pass_withdrawals(node)
       and function(k, v, window) return { type(v) ~= "nil" and wanted(k, v, window), k } end
       or function(v) return { wanted(v), false } end
    local stage = passing.wrap(node, key_of)
-   local before, keeps_values = stage.input, stage.server.keeps_values
    stage.is_wrapped = true
-   -- If the answers differ between the editions, a move looks up all rows again.
-   before.repeats_in_move, before.computes[2] = keeps_values ~= nil or nil, keeps_values or nil
+   if stage.server.keeps_values then -- so a move between editions looks up all rows again
+      stage.input.marks_rows, stage.input.computes[2] = true, true
+   end
 end
 
 M.methods = {}
