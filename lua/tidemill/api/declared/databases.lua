@@ -8,7 +8,8 @@ return {
          of = "a `char(n)` or `money` column of PostgreSQL",
          v1 = "its value is a text with the padding, or with a currency. The job warns.",
          v2 = "a `char(n)` has no padding, and `money` is a number. In the move, a followed table "
-            .. "with such a column is read again.",
+            .. "with such a column is read again. A state that keeps one is rebuilt, or the move "
+            .. "is refused.",
          write = "In a query, `concat(column)` gives the old text.",
       },
       key_columns = {
