@@ -11,7 +11,7 @@
 #define EUC_SHIFT_3    0x8f
 #define EUC_BYTE_FIRST 0xa1
 #define EUC_BYTE_LAST  0xfe
-#define ROW_COUNT      (19 * HIGH) /* see row_index */
+#define ROW_COUNT      ((size_t)19 * HIGH) /* see row_index */
 
 /* The characters that differ only in their last byte. */
 struct charset_row {
