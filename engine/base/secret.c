@@ -1,5 +1,6 @@
 #include "base/secret.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,15 +21,19 @@
 
 #define ADD_CREDENTIAL "under systemd, add LoadCredential=%s:FILE"
 
-#define PART_BYTES_MIN 8 /* a shorter part of a URL, such as "/", would hide other text */
+#define PART_BYTES_MIN                                                                             \
+    8 /* a shorter token or part of a URL, such as "/", would hide other text                      \
+       */
+#define VALUES_MAX 16
 
 #define SEARCHED_BYTES_MAX (64 * KIB) /* of a server's answer; messages show much less */
 
-/* The values to hide. After a file has changed, a connection may still use the previous value. */
+/* The values to hide. After a file has changed, a connection may still use an earlier value; and
+ * each client of an issuer has its own token. */
 struct known {
     struct known *next;
     char *name;
-    char *values[2];
+    char *values[VALUES_MAX]; /* the newest first, and then NULL */
 };
 
 static struct known *known;
@@ -43,12 +48,22 @@ static void remember(const char *name, const char *value)
     }
     if (k == NULL) {
         k = memory_alloc(sizeof *k);
-        *k = (struct known){known, memory_text(name), {memory_text(value), memory_text(value)}};
+        *k = (struct known){known, memory_text(name), {NULL}};
         known = k;
-    } else if (strcmp(k->values[0], value) != 0) {
-        memory_free(k->values[1]);
-        k->values[1] = k->values[0];
-        k->values[0] = memory_text(value);
+    }
+    size_t at = 0;
+    while (at < VALUES_MAX - 1 && k->values[at] != NULL && strcmp(k->values[at], value) != 0) {
+        at++;
+    }
+    memory_free(k->values[at]);
+    memmove(&k->values[1], &k->values[0], at * sizeof *k->values);
+    k->values[0] = memory_text(value);
+}
+
+void secret_add_token(const char *issuer, const char *token)
+{
+    if (strlen(token) >= PART_BYTES_MIN) {
+        remember(issuer, token);
     }
 }
 
@@ -182,22 +197,36 @@ static void find_secret(struct slice text, const char *value, struct buffer *fou
     }
 }
 
-char *secret_hide(const char *text)
+static bool is_within_word(const char *text, const struct spelling *s)
+{
+    return s->to - s->from < PART_BYTES_MIN &&
+           ((s->from > 0 && isalnum((unsigned char)text[s->from - 1])) ||
+            isalnum((unsigned char)text[s->to]));
+}
+
+static void find_all(struct slice text, struct buffer *found)
+{
+    LOCKED(&known_lock);
+    for (const struct known *k = known; k != NULL; k = k->next) {
+        for (size_t i = 0; i < VALUES_MAX && k->values[i] != NULL; i++) {
+            find_secret(text, k->values[i], found);
+        }
+    }
+}
+
+static char *hide(const char *text, bool spares_words)
 {
     struct slice all = {text, strnlen(text, SEARCHED_BYTES_MAX)};
     OWNED_BUFFER found = {.max = SIZE_MAX / 2};
-    LOCKED(&known_lock);
-    for (const struct known *k = known; k != NULL; k = k->next) {
-        find_secret(all, k->values[0], &found);
-        if (strcmp(k->values[0], k->values[1]) != 0) {
-            find_secret(all, k->values[1], &found);
-        }
-    }
+    find_all(all, &found);
     OWNED_BUFFER hidden = {.max = SIZE_MAX / 2};
     size_t copied = 0;
     for (size_t at = 0; at < found.size; at += sizeof(struct spelling)) {
         struct spelling s;
         memcpy(&s, found.data + at, sizeof s);
+        if (spares_words && is_within_word(text, &s)) {
+            continue;
+        }
         if (s.from >= copied) {
             (void)!buffer_append(&hidden, text + copied, s.from - copied);
             (void)!buffer_append_text(&hidden, MASK);
@@ -206,4 +235,14 @@ char *secret_hide(const char *text)
     }
     (void)!buffer_append(&hidden, text + copied, all.size - copied);
     return memory_copy(hidden.size > 0 ? hidden.data : "", hidden.size);
+}
+
+char *secret_hide(const char *text)
+{
+    return hide(text, false);
+}
+
+char *secret_hide_quoted(const char *text)
+{
+    return hide(text, true);
 }

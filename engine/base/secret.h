@@ -27,3 +27,9 @@ int secret_resolve(const char *text, char **resolved, struct error *e);
  * @owns the caller, until memory_free
  */
 char *secret_hide(const char *text);
+/** The same for a message of our own, which may quote a record. There a secret of under 8 bytes
+ *  counts only as a whole word. */
+char *secret_hide_quoted(const char *text);
+
+/** Hide a token that a server has issued, as a secret is hidden. @param issuer  any name */
+void secret_add_token(const char *issuer, const char *token);

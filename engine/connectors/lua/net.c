@@ -46,7 +46,7 @@ int net_call(struct net *n, const char *name, struct slice given, struct buffer 
     } calls[] = {
         {"http", net_http},   {"connect", net_connect}, {"start_tls", net_start_tls},
         {"write", net_write}, {"receive", net_receive}, {"close", net_close},
-        {"query", net_query},
+        {"query", net_query}, {"token", net_token},
     };
     for (size_t i = 0; i < sizeof calls / sizeof *calls; i++) {
         if (strcmp(name, calls[i].name) == 0) {

@@ -23,6 +23,8 @@ struct net {
 typedef int net_call_fn(struct net *n, struct slice given, struct buffer *into, struct error *e);
 
 int net_http(struct net *n, struct slice given, struct buffer *into, struct error *e);
+/** The token of OAuth that the next net_http with these options will send. */
+int net_token(struct net *n, struct slice given, struct buffer *into, struct error *e);
 void net_close_web(struct net *n);
 
 int net_connect(struct net *n, struct slice given, struct buffer *into, struct error *e);

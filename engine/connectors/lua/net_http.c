@@ -82,6 +82,16 @@ static const char *codings_of(struct slice headers)
     return "";
 }
 
+int net_token(struct net *n, struct slice given, struct buffer *into, struct error *e)
+{
+    int rc = open_web(n, tuple_take(&given), e);
+    rc = rc == 0 ? http_renew_token(n->web->client, n->is_stopped, e) : rc;
+    if (rc == 0) {
+        tuple_add_text(into, http_token(n->web->client));
+    }
+    return rc;
+}
+
 int net_http(struct net *n, struct slice given, struct buffer *into, struct error *e)
 {
     OWNED_BUFFER headers = {.max = MIB};
@@ -117,5 +127,6 @@ int net_http(struct net *n, struct slice given, struct buffer *into, struct erro
     tuple_add_number(into, response.status);
     tuple_add_number(into, (double)response.retry_after_ms);
     tuple_add(into, buffer_slice(&body));
+    tuple_add_text(into, http_token(n->web->client));
     return buffer_append(into, headers.data, headers.size);
 }

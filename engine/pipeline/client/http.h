@@ -17,7 +17,7 @@
 
 /** Where a client gets its tokens (oauth.h). */
 struct http_oauth {
-    const char *url; /**< of the token endpoint; NULL: there is none */
+    const char *url; /**< of the token endpoint; NULL: OAuth is not used */
     const char *client_id;
     const char *client_secret;
     const char *scope;
@@ -96,6 +96,10 @@ void http_close(struct http_client *c);
  *          MILL_ESTOPPED */
 int http_send(struct http_client *c, const struct http_request *request,
               struct http_response *response, struct error *e);
+/** The client's token of OAuth, or "". It is valid until the client's next call. */
+const char *http_token(const struct http_client *c);
+/** Get a token if the client has none, or one that will soon expire. @return as http_send */
+int http_renew_token(struct http_client *c, const atomic_bool *stop, struct error *e);
 
 /* --- A pool runs requests to one server side by side, and keeps their connections. Each request
  * has a slot, with a number below the pool's size. The pool ignores a request's idle_ms and

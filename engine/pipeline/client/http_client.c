@@ -111,6 +111,16 @@ int http_send(struct http_client *c, const struct http_request *request,
     }
 }
 
+const char *http_token(const struct http_client *c)
+{
+    return oauth_login_token(&c->login);
+}
+
+int http_renew_token(struct http_client *c, const atomic_bool *stop, struct error *e)
+{
+    return oauth_login_renew(&c->login, &c->server.oauth, stop, e);
+}
+
 char *http_escape(const char *text)
 {
     char *escaped = memory_zero(strlen(text) + 1, 3);

@@ -10,16 +10,11 @@
 #include "base/machine/environment.h"
 #include "base/memory.h"
 #include "base/secret.h"
-#include "base/spellings.h"
 #include "base/text.h"
 #include "pipeline/client/tls/authorities.h"
 
 #define CONNECT_TIMEOUT_MS 10000L
-#define EXCERPT_BYTES      300                 /* of a body, in a message */
-#define SEARCHED_BYTES_MAX ((size_t)64 * 1024) /* of a body, for a token */
-#define TOKEN_BYTES_MIN    8                   /* a shorter one would hide other text */
-#define BEARER             "Authorization: Bearer "
-#define MASK_BYTES         3
+#define EXCERPT_BYTES      300 /* of a body, in a message */
 
 struct curl_functions http_curl;
 
@@ -170,40 +165,6 @@ static int fail_by_code(const struct http_transfer *t, CURLcode code, struct err
     return error_set(e, is_permanent(code) ? MILL_EFAILED : MILL_EDOWN, "%s", reason);
 }
 
-/* A refusal may quote the request's token of OAuth. That is no secret which secret_hide knows, and
- * it is often longer than the excerpt in a message, so it is taken out of the body itself. */
-static void hide_token(const struct http_transfer *t)
-{
-    struct buffer *body = t->response->body;
-    const struct curl_slist *header = t->headers; /* add_token has added the first */
-    if (t->token_number == 0 || body == NULL || body->size == 0) {
-        return;
-    }
-    check(text_starts_with(header->data, BEARER));
-    struct slice token = slice_of(header->data + strlen(BEARER));
-    if (token.size < TOKEN_BYTES_MIN) {
-        return;
-    }
-    OWNED_BUFFER found = {.max = SIZE_MAX / 2};
-    size_t searched = body->size < SEARCHED_BYTES_MAX ? body->size : SEARCHED_BYTES_MAX;
-    spellings_find((struct slice){body->data, searched}, token, &found);
-    size_t read = 0;
-    size_t written = 0;
-    for (size_t at = 0; at < found.size; at += sizeof(struct spelling)) {
-        struct spelling s;
-        memcpy(&s, found.data + at, sizeof s);
-        if (s.from >= read) {
-            memmove(body->data + written, body->data + read, s.from - read);
-            written += s.from - read;
-            memset(body->data + written, '*', MASK_BYTES);
-            written += MASK_BYTES;
-        }
-        read = s.to > read ? s.to : read;
-    }
-    memmove(body->data + written, body->data + read, body->size - read);
-    body->size -= read - written;
-}
-
 int http_transfer_judge(const struct http_transfer *t, CURLcode code, struct error *e)
 {
     read_head(t);
@@ -213,7 +174,6 @@ int http_transfer_judge(const struct http_transfer *t, CURLcode code, struct err
         return error_set(e, MILL_ESTOPPED, "stopped");
     }
     if (t->response->status >= 300) {
-        hide_token(t);
         return fail_by_status(t->response, e);
     }
     if (t->response->body != NULL && t->response->body->failed) {

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "pipeline/data/json/json_read.h"
 
+#define BEARER             "Authorization: Bearer "
 #define TIMEOUT_MS         30000
 #define LIFETIME_S_DEFAULT 60 /* if the server gives no lifetime; asking too often is safe */
 #define USED_PERCENT       80 /* of its lifetime, before a token is renewed */
@@ -60,8 +61,11 @@ int oauth_fetch(const struct http_oauth *client, const atomic_bool *stop, struct
     }
     if (rc != 0) {
         error_prefix(e, "cannot get a token from %s: ", client->url);
+        return rc;
     }
-    return rc;
+    OWNED char *issuer = text_format("%s %s", client->url, client->client_id);
+    secret_add_token(issuer, token->text);
+    return 0;
 }
 
 int oauth_login_renew(struct oauth_login *login, const struct http_oauth *client,
@@ -77,11 +81,16 @@ int oauth_login_renew(struct oauth_login *login, const struct http_oauth *client
         return rc;
     }
     oauth_login_drop(login);
-    login->header = text_format("Authorization: Bearer %s", token.text);
+    login->header = text_format(BEARER "%s", token.text);
     login->renew_us = now_us + token.lifetime_ms * 1000 * USED_PERCENT / 100;
     login->number++;
     memory_free(token.text);
     return 0;
+}
+
+const char *oauth_login_token(const struct oauth_login *login)
+{
+    return login->header == NULL ? "" : login->header + strlen(BEARER);
 }
 
 void oauth_login_drop(struct oauth_login *login)

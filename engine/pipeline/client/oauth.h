@@ -11,7 +11,8 @@ struct oauth_token {
     int64_t lifetime_ms;
 };
 
-/** @param stop  may be NULL
+/** From now on, secret_hide knows the token.
+ *  @param stop  may be NULL
  *  @return as http_send, but never MILL_ELIMIT */
 int oauth_fetch(const struct http_oauth *client, const atomic_bool *stop, struct oauth_token *token,
                 struct error *e);
@@ -23,8 +24,10 @@ struct oauth_login {
     uint32_t number;  /**< of the tokens so far */
 };
 
-/** Get a token if there is none, or if it will soon expire. Without a token endpoint it does
- *  nothing. @return as oauth_fetch */
+/** Get a token if the login has none, or one that will soon expire. Without a token endpoint it
+ *  does nothing. @return as oauth_fetch */
 int oauth_login_renew(struct oauth_login *login, const struct http_oauth *client,
                       const atomic_bool *stop, struct error *e);
+/** @return "" without a token; valid until the next renewal */
+const char *oauth_login_token(const struct oauth_login *login);
 void oauth_login_drop(struct oauth_login *login);

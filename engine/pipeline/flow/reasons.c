@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/secret.h"
 #include "base/text.h"
 #include "base/unicode.h"
 
@@ -215,7 +216,8 @@ struct reason *reasons_count_many(struct reasons *r, enum reason_kind kind, uint
         return NULL;
     }
     like.count = count;
-    like.text = copy_text(message);
+    OWNED char *shown = secret_hide_quoted(message);
+    like.text = copy_text(shown);
     like.first.source = REASON_NO_SOURCE;
     return append(r, &like);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/search.h"
+#include "base/secret.h"
 #include "base/text.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/json/json.h"
@@ -244,7 +245,8 @@ static void count_reason(struct host *h, uint32_t operator_id, const char *messa
 static struct buffer *begin_dead(struct host *h, uint32_t operator_id,
                                  const struct route_failure *route, const char *message)
 {
-    return begin(h, &h->rows[h->graph->dead_letters], operator_id, route, message);
+    OWNED char *shown = secret_hide_quoted(message);
+    return begin(h, &h->rows[h->graph->dead_letters], operator_id, route, shown);
 }
 
 /* @return 0, or MILL_ELIMIT: all dead letters together have become too many */
@@ -277,8 +279,10 @@ static int decide(struct host *h, uint32_t operator_id, const char *message, str
                                  : &h->counts.operators[operator_id];
     h->counts.errors++;
     switch (on_error_of(h)) {
-    case ON_ERROR_FAIL:
-        return error_set(e, MILL_EFAILED, "%s: %s", dead_letter_label(h, operator_id), message);
+    case ON_ERROR_FAIL: {
+        OWNED char *shown = secret_hide_quoted(message);
+        return error_set(e, MILL_EFAILED, "%s: %s", dead_letter_label(h, operator_id), shown);
+    }
     case ON_ERROR_SKIP:
         c->skipped++;
         return 0;

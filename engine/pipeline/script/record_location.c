@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/memory.h"
+#include "base/secret.h"
 #include "base/text.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/data/utf8.h"
@@ -167,7 +168,22 @@ static char *key_text(struct slice key)
 {
     OWNED_BUFFER b = {.max = KEY_BYTES_MAX};
     bool is_whole = json_add_key(&b, key.data, key.size) == 0 && !b.failed;
-    return memory_copy(b.data, is_whole ? b.size : 0);
+    OWNED char *text = memory_copy(b.data, is_whole ? b.size : 0);
+    return secret_hide_quoted(text);
+}
+
+/* @return how many of a record's first `size` bytes come before any secret */
+static size_t size_before_secret(struct slice record, size_t size)
+{
+    size_t searched = size + 8 * KIB; /* a secret may begin in the head, and end after it */
+    OWNED char *text = memory_copy(record.data, record.size < searched ? record.size : searched);
+    OWNED char *shown = secret_hide_quoted(text);
+    for (size_t at = 0; at < size && text[at] != '\0'; at++) {
+        if (shown[at] != text[at]) {
+            return at;
+        }
+    }
+    return size;
 }
 
 static void fill_in(const struct host *h, const struct record_location *place,
@@ -187,6 +203,7 @@ static void fill_in(const struct host *h, const struct record_location *place,
     size_t head = place->record.size < REASON_HEAD_BYTES ? place->record.size : REASON_HEAD_BYTES;
     const char *newline = head == 0 ? NULL : memchr(place->record.data, '\n', head);
     head = newline == NULL ? head : (size_t)(newline - place->record.data);
+    head = head == 0 ? 0 : size_before_secret(place->record, head);
     first->source = h->position.source;
     first->partition = h->position.partition;
     first->offset = place->offset;

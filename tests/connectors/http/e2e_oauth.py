@@ -2,9 +2,11 @@
 import base64
 import contextlib
 import json
+import urllib.parse
 
 import pytest
 
+import oracle
 from connected import Connected
 from harness import check, check_equal
 from web_server import serve
@@ -39,8 +41,9 @@ def guarded_api():
         yield api
 
 
-def job_of(place, api, use, secret):
-    return Connected(place, ALL_USES[use] % f"""url = "{api.url}{"/{key}" * (use == "lookup")}", oauth = {{
+def job_of(place, api, use, secret, text=None):
+    text = text or ALL_USES[use]
+    return Connected(place, text % f"""url = "{api.url}{"/{key}" * (use == "lookup")}", oauth = {{
         ["token.endpoint.url"] = "{api.url[:-1]}token", scope = "a b",
         ["client.id"] = "me", ["client.secret"] = mill.secret("S") }}""", S=secret)
 
@@ -114,3 +117,58 @@ def test_no_login_follows_a_link_to_another_server(place):
         run_until_said(place, "poll_http", lambda r: r.answer(200, "[]", Link=f"<{other.url}>; rel=next"),
                        "make it the url")
     check_equal(other.requests, [], "requests to the other server")
+
+
+def files_with(place, text):
+    return [p for p in place.folder.rglob("*") if p.is_file() and text.encode() in p.read_bytes()]
+
+
+def test_a_link_is_stored_without_its_token_and_gets_the_next_one(place):
+    def answer(request):
+        if request.path == "/token":
+            tokens.append(f"token/{len(tokens)}+{TOKEN[:20]}")
+            return request.answer(200, json.dumps({"access_token": tokens[-1]}))
+        query = urllib.parse.parse_qs(urllib.parse.urlsplit(request.path).query)
+        if query.get("access_token", tokens[-1:]) != tokens[-1:]:
+            return request.answer(400, "the token has expired")
+        page = int(query.get("p", ["1"])[0])
+        link = "<?" + urllib.parse.urlencode({"p": page + 1, "access_token": tokens[-1]})
+        request.answer(200, f'[{{"id":{page}}}]', Link=f"{link}>; rel=next" * (page < last))
+
+    tokens = []
+    with serve(answer) as api:
+        job = job_of(place, api, "poll_http", "s3cret-word")
+        for last in (2, 4):
+            job.once().exits(0).says_not("warning")
+    check_equal([json.loads(line)["id"] for line in oracle.part_bytes(place / "out").splitlines()],
+                [1, 2, 3, 4], "the records")
+    check_equal((len(tokens), files_with(place, TOKEN[:20])), (2, []), "tokens, and files with one")
+
+
+FAILING = 'job:poll_http { %s }:map(function(e) error("bad " .. e.seen) end):to_stdout()'
+
+
+def test_a_token_in_a_record_stays_there_and_is_in_no_message(place):
+    def answer(request):
+        token = request.path == "/token"
+        request.answer(200, json.dumps({"access_token": TOKEN} if token else [{"seen": TOKEN}]))
+
+    with serve(answer) as api:
+        said = job_of(place, api, "poll_http", "s3cret-word", FAILING).once().exits(0)
+    said.says("repeats the OAuth token in its records", r"bad \*\*\*").says_not(TOKEN[:12])
+    letter = json.loads(oracle.part_bytes(place / ".tidemill/job/dead_letters"))
+    check(letter["reason"].endswith("bad ***") and TOKEN in letter["record"], "{}", letter)
+    check_equal([p for p in files_with(place, TOKEN[:12]) if "events" in p.name], [], "events")
+
+
+def test_a_secret_that_is_too_short_to_hide_in_a_position_is_named(place):
+    def answer(request):
+        if "p=2" in request.path:
+            return request.answer(200, "[]")
+        request.answer(200, '[{"pin":"x7z"}]', Link="<?p=2&pin=x7z>; rel=next")
+
+    with serve(answer) as api:
+        job = Connected(place, f'job:poll_http {{ url = "{api.url}?pin=" .. mill.secret("S") }}'
+                        ':to_stdout()', S="x7z")
+        said = job.once().exits(0).says(r"secret:S\}, which is too short to hide")
+    check_equal(json.loads(said.out), {"pin": "x7z"}, "the record")

@@ -85,6 +85,26 @@ static void values_are_hidden_in_other_spellings_and_in_parts(void **state)
     assert_string_equal(hidden, "no *** with ***, or ***.");
 }
 
+static void a_short_secret_is_hidden_in_our_own_message_only_as_a_word(void **state)
+{
+    (void)state;
+    setenv("H", "4321", 1);
+    assert_resolved("${secret:H}", "4321");
+    OWNED char *hidden = secret_hide_quoted("pin=4321, amount 543210");
+    assert_string_equal(hidden, "pin=***, amount 543210");
+}
+
+static void the_tokens_of_several_clients_are_hidden(void **state)
+{
+    (void)state;
+    const char *tokens[] = {"token-01", "token-02", "token-03", "token-03", "t4"};
+    for (size_t i = 0; i < sizeof tokens / sizeof *tokens; i++) {
+        secret_add_token("issuer", tokens[i]);
+    }
+    OWNED char *hidden = secret_hide("token-01 token-02 token-03 t4");
+    assert_string_equal(hidden, "*** *** *** t4");
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -92,6 +112,8 @@ TEST_SUITE()
         cmocka_unit_test(files_are_read_each_time),
         cmocka_unit_test(values_are_hidden_also_after_a_change),
         cmocka_unit_test(values_are_hidden_in_other_spellings_and_in_parts),
+        cmocka_unit_test(a_short_secret_is_hidden_in_our_own_message_only_as_a_word),
+        cmocka_unit_test(the_tokens_of_several_clients_are_hidden),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,6 +5,8 @@ local url = require "tidemill.api.url"
 
 local M = {}
 
+local REACHES_SERVER = { http = true, token = true, connect = true, query = true }
+
 --- The hosts that a call would reach. PostgreSQL's URLs may have several, also in their query.
 ---@param name string
 ---@param request table
@@ -47,7 +49,7 @@ function M.open(is_allowed, others)
    local call
    return function(name, request)
       if name == "reset" and not call then return true end
-      if name == "http" or name == "connect" or name == "query" then
+      if REACHES_SERVER[name] then
          local refusal = is_allowed and M.refusal(name, request, others)
             or not is_allowed and 'a real server needs allow = {"net"} in mill.job, or --allow net'
          if refusal then error(refusal, 0) end

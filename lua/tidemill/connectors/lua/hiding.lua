@@ -131,6 +131,18 @@ function M.mask(text, values)
    return table.concat(parts) .. text:sub(copied + 1)
 end
 
+--- Hide only what is too long to be in a text by chance, and keep all the rest.
+---@param text string
+---@param values table<string, string> by reference
+---@return string
+function M.mask_long(text, values)
+   local long = {}
+   for reference, value in pairs(values) do
+      if #value >= BYTES_MIN then long[reference] = value end
+   end
+   return M.mask(text, long) .. text:sub(MESSAGE_BYTES_MAX + 1)
+end
+
 -- --- codings ---
 
 ---@param character string beyond ASCII
@@ -363,6 +375,17 @@ function M.hide(position, values)
       pieces[i] = "\3" .. json.encode(pieces[i]) .. "\4"
    end
    return table.concat(pieces)
+end
+
+---@param position string JSON
+---@param values table<string, string> by reference
+---@return string? reference of a secret that M.hide would leave, although it is a whole word there
+function M.find_short(position, values)
+   for _, found in ipairs(find(position, needles_of(values))) do
+      local around = position:sub(found.from - 1, found.from - 1)
+         .. position:sub(found.to + 1, found.to + 1)
+      if is_chance(position, found) and not around:find("%w") then return found.needle.secret end
+   end
 end
 
 ---@param recipe tidemill.Recipe

@@ -32,15 +32,21 @@ local function files_of(r)
    return { r.ca_file or "", r.certificate_file or "", r.key_file or "" }
 end
 
+---@param r table
+---@return string
+local function client_of(r)
+   return tuple.pack(extend(files_of(r), r.oauth or { "", "", "", "", "" }))
+end
+
 --- The arguments of each call that has some.
 ---@type table<string, fun(r: table): any[]>
 local ARGUMENTS = {
    http = function(r)
-      local client = extend(files_of(r), r.oauth or { "", "", "", "", "" })
-      return extend({ tuple.pack(client), r.url, r.method or "", r.timeout,
+      return extend({ client_of(r), r.url, r.method or "", r.timeout,
          r.follows or "none", r.is_sent_once or false, r.body ~= nil, r.body or "" },
          r.headers or {})
    end,
+   token = function(r) return { client_of(r) } end,
    connect = function(r) return { r.host, r.port, r.timeout } end,
    start_tls = function(r) return extend({ r.socket }, files_of(r)) end,
    write = function(r) return { r.socket, r.bytes } end,
@@ -65,13 +71,14 @@ local ARGUMENTS = {
 ---@return table
 local function response_of(answer)
    local headers = {}
-   for i = 5, #answer, 2 do
+   for i = 6, #answer, 2 do
       local name, value = answer[i]:lower(), answer[i + 1]
       headers[name] = headers[name] and headers[name] .. ", " .. value or value
    end
    return {
       status = tonumber(answer[2]), body = answer[4], headers = headers,
       retry_after_ms = answer[3] ~= "0" and tonumber(answer[3]) or nil,
+      token = answer[5] ~= "" and answer[5] or nil,
    }
 end
 

@@ -1,10 +1,10 @@
 --- net.http.
 local arguments = require "tidemill.connectors.lua.arguments"
 local codings = require "tidemill.api.text.codings"
-local check_oauth = require("tidemill.api.http").check_oauth
-local credentials = require "tidemill.connectors.lua.credentials"
+local hiding = require "tidemill.connectors.lua.hiding"
 local json = require("tidemill.values.records").json
 local null = require("tidemill.values.marks").null
+local oauth = require "tidemill.connectors.lua.oauth"
 local options = require "tidemill.api.options"
 
 local TYPES = {
@@ -13,8 +13,6 @@ local TYPES = {
    certificate_file = "string", key_file = "string", timeout = "string or number",
    accept = "table or boolean", oauth = "table",
 }
-local OAUTH = { "token.endpoint.url", "client.id", "client.secret", "scope",
-   "token.endpoint.ca.location" } -- in the order of engine/connectors/lua/net_http.c
 local EXCERPT_BYTES = 300
 local REDIRECTS = { [301] = true, [302] = true, [303] = true, [307] = true, [308] = true }
 local ENCODED_TWICE = "net.http: each row is JSON text already, and `json` would send it as "
@@ -92,15 +90,6 @@ local function wants_redirects(accept)
 end
 
 ---@param given table
----@return string[]?
-local function oauth_of(given)
-   local oauth, list = check_oauth("net.http", given), {}
-   if not given.oauth then return nil end
-   for i, name in ipairs(OAUTH) do list[i] = credentials.literal(oauth[name]) or "" end
-   return list
-end
-
----@param given table
 ---@return table request
 local function request_of(given)
    arguments.check("net.http", TYPES, given)
@@ -110,13 +99,11 @@ local function request_of(given)
       options.fail("net.http: give body or json, not both")
    end
    local body = given.json ~= nil and json.encode(given.json) or given.body
-   local literal = credentials.literal
-   return {
-      url = url_of(given), method = given.method or body and "POST" or "GET", body = body,
-      headers = headers_of(given), timeout = arguments.timeout("net.http", given.timeout),
-      ca_file = literal(given.ca_file), certificate_file = literal(given.certificate_file),
-      key_file = literal(given.key_file), oauth = oauth_of(given),
-   }
+   local request = oauth.client_of(given)
+   request.url, request.method = url_of(given), given.method or body and "POST" or "GET"
+   request.headers, request.body = headers_of(given), body
+   request.timeout = arguments.timeout("net.http", given.timeout)
+   return request
 end
 
 ---@param session tidemill.ConnectorSession
@@ -125,6 +112,18 @@ local function check_json(session, body)
    local row = session.batch and not session.connector.encode and session.first_row
    if row and row:find("^[{[]") and body:find(json.encode(row), 1, true) then
       session.net.fail(ENCODED_TWICE)
+   end
+end
+
+--- A connector may quote a part of a refusal, in which half a secret could no longer be found.
+---@param session tidemill.ConnectorSession
+---@param request table
+---@param response table
+local function take_secrets_out(session, request, response)
+   oauth.note(session, request, response.token)
+   response.token = nil
+   if response.status >= 400 then
+      response.body = hiding.mask_long(response.body, session:hidden())
    end
 end
 
@@ -140,6 +139,7 @@ return function(session, given)
       request.is_sent_once = true -- only the mark can tell whether a repeat is due
    end
    local response = session:must("net.http", "http", request)
+   take_secrets_out(session, request, response)
    session.retry_after_ms = response.retry_after_ms
    if is_accepted(response.status, given.accept) then return response end
    local said = session:mask(response.body):sub(1, EXCERPT_BYTES):gsub("%c+", " "):gsub(" $", "")

@@ -9,6 +9,7 @@ local delivery = require "tidemill.connectors.lua.delivery"
 local json = require("tidemill.values.records").json
 local make_net = require "tidemill.connectors.lua.net"
 local null = require("tidemill.values.marks").null
+local oauth = require "tidemill.connectors.lua.oauth"
 local options = require "tidemill.api.options"
 local parcel = require "tidemill.connectors.lua.parcel"
 local records = require "tidemill.connectors.lua.records"
@@ -22,11 +23,14 @@ local REPEATED = "it has given the same records again, and no new position, so t
    .. "give a position after each page, also the last"
 local HAS_SECRET = "the server repeats %s in its records, so the data directory and the outputs "
    .. "may get it; if it is a password or a token, send it in a header"
+local TOO_SHORT = "the position has a word that equals %s, which is too short to hide, so the "
+   .. "data directory has it; use a secret of at least 8 bytes"
 local INPUT_ENDED = "the input has ended"
 
 ---@class tidemill.ConnectorSession: table
 ---@field o table? the options with their secrets; nil before `open`
 ---@field secrets table<string, string> by reference
+---@field tokens table<string, string> likewise, of OAuth (oauth.lua)
 ---@field position string? as hiding.hide leaves it
 ---@field keeper tidemill.PositionKeeper? of the job's position; a test has none
 ---@field resets integer sockets from before a reset are closed
@@ -49,7 +53,7 @@ end
 function M.new(use, call, start)
    local s = setmetatable({
       use = use, connector = use.definition, call = call, once = start.once or false,
-      job = start.job, position = start.position, secrets = {}, resets = 0,
+      job = start.job, position = start.position, secrets = {}, tokens = {}, resets = 0,
       opens_any_database = start.opens_any_database, keeper = start.keeper,
    }, Session)
    s.net = make_net(s)
@@ -69,9 +73,18 @@ function Session:must(what, name, request)
    return result
 end
 
+---@return table<string, string> values the secrets of the options and the tokens, by reference
+function Session:hidden()
+   local values = {}
+   for _, own in ipairs { self.secrets, self.tokens } do
+      for reference, value in pairs(own) do values[reference] = value end
+   end
+   return values
+end
+
 ---@param text string
----@return string text without the secrets of the options
-function Session:mask(text) return hiding.mask(text, self.secrets) end
+---@return string text without secrets
+function Session:mask(text) return hiding.mask(text, self:hidden()) end
 
 ---@param reference string
 ---@return string
@@ -112,7 +125,7 @@ end
 ---@return any
 function Session:last_position()
    return self.position and json.decode(hiding.restore(self.position, function(reference)
-      return self:secret(reference)
+      return oauth.is_token(reference) and oauth.renew(self) or self:secret(reference)
    end))
 end
 
@@ -124,7 +137,13 @@ function Session:position_text(position)
    if type(position) == "string" and json.decode(text) ~= position then
       options.fail("give: a position must be UTF-8; use mill.base64.encode for other bytes")
    end
-   text = hiding.hide(text, self.secrets)
+   local short = not self.has_short_secret and hiding.find_short(text, self.secrets)
+   if short then
+      self.has_short_secret = true
+      self.net.warn("secrets_in_positions", TOO_SHORT:format(short))
+   end
+   -- After a restart, only the option `oauth` tells where to get a token.
+   text = hiding.hide(text, self.o.oauth and self:hidden() or self.secrets)
    if #text > POSITION_BYTES_MAX then
       options.fail("give: the position has %d bytes as JSON; the limit is 60 KiB", #text)
    end
@@ -136,7 +155,7 @@ end
 function Session:look_for_secrets(page)
    if self.has_looked or not page or page == "" then return end
    self.has_looked = true
-   local reference = hiding.find_long(page, self.secrets)
+   local reference = hiding.find_long(page, self:hidden())
    if reference then self.net.warn("secrets_in_records", HAS_SECRET:format(reference)) end
 end
 
