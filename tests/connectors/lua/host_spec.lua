@@ -9,7 +9,8 @@ it("returns a result, or nil and a message", function()
 end)
 
 it("joins repeated headers", function()
-   local call = host.over(function() return tuple.pack { "", 200, 0, "x", "", "A", "1", "a", "2" } end)
+   local answer = { "", 200, 0, "x", "", "A", "1", "a", "2" }
+   local call = host.over(function() return tuple.pack(answer) end)
    assert.same({ status = 200, body = "x", headers = { a = "1, 2" } },
       call("http", { url = "", timeout = 1 }))
 end)

@@ -31,6 +31,7 @@ local INPUT_ENDED = "the input has ended"
 ---@field o table? the options with their secrets; nil before `open`
 ---@field secrets table<string, string> by reference
 ---@field tokens table<string, string> likewise, of OAuth (oauth.lua)
+---@field oauth_client table? the request that has got the newest token
 ---@field position string? as hiding.hide leaves it
 ---@field keeper tidemill.PositionKeeper? of the job's position; a test has none
 ---@field resets integer sockets from before a reset are closed
