@@ -208,3 +208,30 @@ it("from seeds: full keys, bad rows, outages and restarts", function()
       check_rows(seed, count, bad, taken, r.refused)
    end
 end)
+
+it("from seeds: through restarts, the newest row of a key comes last, or the job warns", function()
+   for seed = 4001, 5500 do
+      math.randomseed(seed)
+      local replaces, is_calm = seed % 2 == 0, false
+      local r, target = picky(function()
+         assert(is_calm or math.random(12) > 1, "cut off")
+         return not is_calm and math.random() < 0.6
+      end, seed % 4 < 2, replaces and print or nil)
+      for first = 1, 13, 3 do
+         r.is_last = math.random(2) == 1
+         r:add(rows(first, first + 2, function() return math.random(2) end)):run(math.random(0, 6))
+         if math.random(2) == 1 then r.failure = r.restart() or "restarted" end
+      end
+      is_calm, r.is_last = true, false
+      assert.equal(0, r:run(3):waiting())
+      local last, newest = {}, {}
+      for _, n in ipairs(target.taken) do
+         local key = r.batches[math.ceil(n / 3)].rows[(n - 1) % 3 + 1].key
+         last[key], newest[key] = n, math.max(newest[key] or 0, n)
+      end
+      for _, row in ipairs(r.refused) do
+         if row.n == newest[row.key] then last[row.key] = row.n end -- its refusal is reported
+      end
+      if not r.warnings.overtaken_rows then assert.same({ seed, newest }, { seed, last }) end
+   end
+end)

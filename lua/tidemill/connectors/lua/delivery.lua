@@ -142,7 +142,7 @@ function Delivery:recall_probes(parcel)
       local place = place_of(parcel, i)
       if not key or not is_after(place, self.ahead[key] or NOWHERE) then return end
       self:note_ahead(key, place)
-      if self.suspects.takes > 0 or not is_ahead then parcel.unchecked = parcel.unchecked + 1 end
+      if self.suspects.takes > 0 or not is_ahead then parcel.sender.warn("unchecked", 1) end
    end)
 end
 

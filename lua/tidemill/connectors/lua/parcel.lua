@@ -13,6 +13,7 @@ local AHEAD, NOBODY = "\1", "\2"
 ---@class tidemill.Sender
 ---@field send fun(rows: any[], batch: table): number? the pause in ms that the server has asked for
 ---@field refuse fun(index: integer, number: integer, why: string)
+---@field warn fun(name: "orphans"|"overtaken"|"unchecked", count: integer)
 ---@field mask fun(text: string): string
 ---@field fail fun(message: string)
 ---@field order (fun(row: any): string?)?
@@ -33,12 +34,9 @@ local AHEAD, NOBODY = "\1", "\2"
 ---@field holds tidemill.Holds
 ---@field ahead tidemill.RowsAhead
 ---@field last_taken integer? the row that the target has taken last, which may be a deletion
----@field overtaken integer rows that the target has taken after a later row of their key
----@field unchecked integer probes from before a restart, which earlier rows may have followed
 ---@field failed_alone table<integer, true> rows that the target has rejected
 ---@field sent integer rows that the target has taken
 ---@field put_off integer rows that it has put off
----@field orphans integer rows whose recipients the script no longer has
 ---@field asked_ms number
 ---@field has_worked boolean? the target has taken one of the rows
 ---@field has_moved boolean some row is settled, or has fewer recipients
@@ -68,8 +66,7 @@ function M.new(rows, about)
       about.orders or {}
    about.total = about.total or numbers[#rows] or 0
    return setmetatable({ rows = rows, about = about, numbers = numbers, needs = needs, sent = 0,
-      failed_alone = {}, put_off = 0, orphans = 0, overtaken = 0, asked_ms = 0, has_moved = false,
-      went_ahead = went_ahead, unchecked = 0,
+      failed_alone = {}, put_off = 0, asked_ms = 0, has_moved = false, went_ahead = went_ahead,
    }, Parcel)
 end
 
@@ -234,7 +231,7 @@ function Parcel:settle(list, answers, has_failed)
       elseif is_taken[at] and is_for_anyone then
          self:set(i, need, true)
          self.last_taken = i
-         if self:is_overtaken(i) then self.overtaken = self.overtaken + 1 end
+         if self:is_overtaken(i) then self.sender.warn("overtaken", 1) end
          has_taken = has_taken or not self.about.deleted[i]
       elseif answers.waits[at] then
          self.holds:add(self:order_of(i))
@@ -254,7 +251,7 @@ function Parcel:address(list)
    if not free or free[1] then return free end
    if held[1] then return false end
    for _, i in ipairs(list) do self:set(i, false) end
-   self.orphans = self.orphans + #list
+   self.sender.warn("orphans", #list)
    return false
 end
 

@@ -1,11 +1,15 @@
 --- What delivery.lua needs of a session's connector, and the warnings about rows that wait.
 local M = {}
 
-local ORPHANS = "rows had waited for recipients that the script no longer has; they are dropped"
-local OVERTAKEN = "the target took rows that it had rejected, but only after a later row of their "
-   .. "key; check that it has the newest value of that key"
-local UNCHECKED = "before a restart or a reload, rows were sent ahead of earlier rows of their "
-   .. "key, which the target had rejected; check that it has the newest value of each key"
+-- The figure and the message of each warning. They are given at once, since `send` may fail next.
+local WARNINGS = {
+   orphans = { "rows_without_recipient",
+      "rows had waited for recipients that the script no longer has; they are dropped" },
+   overtaken = { "overtaken_rows", "the target took rows that it had rejected, but only after a "
+      .. "later row of their key; check that it has the newest value of that key" },
+   unchecked = { "overtaken_rows", "before a restart or a reload, rows were sent ahead of earlier "
+      .. "rows of their key, which the target had rejected; check that it has the newest values" },
+}
 
 ---@param session table
 ---@return string[]?
@@ -48,6 +52,7 @@ function M.new(session)
       refuse = function(index, number, why)
          session:must("batch:refuse", "refuse", { index = index, number = number, why = why })
       end,
+      warn = function(name, n) session.net.warn(WARNINGS[name][1], WARNINGS[name][2], n) end,
       mask = function(text) return session:mask(text) end,
       fail = session.net.fail, order = order_of(session), recipients = recipients_of(session),
       replaces = c.key ~= nil and (c.effect or "replaces") == "replaces",
@@ -63,9 +68,6 @@ function M.tell(net, parcel, verdict)
       net.warn("retried_rows", verdict.news .. "; these rows wait in the data directory, and the "
          .. "job keeps trying", math.max(parcel.put_off, 1))
    end
-   if parcel.orphans > 0 then net.warn("rows_without_recipient", ORPHANS, parcel.orphans) end
-   if parcel.overtaken > 0 then net.warn("overtaken_rows", OVERTAKEN, parcel.overtaken) end
-   if parcel.unchecked > 0 then net.warn("overtaken_rows", UNCHECKED, parcel.unchecked) end
 end
 
 return M
