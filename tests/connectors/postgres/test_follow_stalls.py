@@ -109,6 +109,17 @@ def test_a_reload_right_after_a_new_column_sees_it_in_all_rows(place, table, edi
     check_equal([c["new"]["n"] for c in job.lines("sums")], [3, 10], "the sums")
 
 
+def test_a_reload_warns_of_more_names_in_columns(place):
+    def columns(names):
+        return f'db:table("t", {{ columns = {{ {names} }} }}):changes():to_files("t")'
+    db = Database("CREATE TABLE t (id int PRIMARY KEY, a int, b int); INSERT INTO t VALUES (1, 2, 3)")
+    job = Follower(place, db, columns('"a"')).start()
+    job.agrees("t", "SELECT id, a FROM t")
+    check(b"! t: the option columns" in job.reload(columns('"a", "b"')).out, "no warning")
+    job.agrees("t")
+    check(b"! t" not in job.reload(columns('"b"')).out, "a needless warning")
+
+
 def test_a_start_with_a_script_that_reads_an_ignored_column_warns(place):
     db = Database("""CREATE TABLE t (id int); ALTER TABLE t REPLICA IDENTITY FULL;
         INSERT INTO t VALUES (1)""")

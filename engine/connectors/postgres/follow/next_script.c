@@ -141,6 +141,23 @@ static bool lacks_columns(const struct pg_position *p, const char *table)
     return false;
 }
 
+/* Whether the option `columns` of a table lets more columns into its rows. */
+static bool wants_more(const struct receiver_reload *r, struct pg_table now)
+{
+    for (uint32_t i = 0; i < r->before->source_count; i++) {
+        const struct graph_source *g = &r->before->sources[i];
+        bool is_same = strcmp(g->target, r->source->target) == 0;
+        for (uint32_t k = 0; is_same && k < settings_count_or_zero(&g->settings, "table_count");
+             k++) {
+            struct pg_table before = pg_table_of(&g->settings, k);
+            if (strcmp(before.name, now.name) == 0) {
+                return reads_more(before.wanted, now.wanted);
+            }
+        }
+    }
+    return false;
+}
+
 void pg_describe_reload(const struct receiver_reload *r, struct buffer *into)
 {
     const struct settings *settings = &r->source->settings;
@@ -150,8 +167,14 @@ void pg_describe_reload(const struct receiver_reload *r, struct buffer *into)
     for (uint32_t i = 0; i < count; i++) {
         const char *table = pg_table_of(settings, i).name;
         OWNED char *copy = text_format("%s %s", r->source->target, table);
-        if (lacks_columns(p, table) &&
-            reads_more(fields_read(r->before, copy), fields_read(r->now, copy))) {
+        if (wants_more(r, pg_table_of(settings, i))) {
+            (void)!buffer_printf(
+                into,
+                "! %s: the option columns has more columns. The script sees nil for them until "
+                "the table has been read again, and events and appended rows keep such results\n",
+                table);
+        } else if (lacks_columns(p, table) &&
+                   reads_more(fields_read(r->before, copy), fields_read(r->now, copy))) {
             (void)!buffer_printf(
                 into,
                 "! %s: its rows lack a column that was added to the table, and this script reads "
