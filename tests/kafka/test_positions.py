@@ -38,11 +38,13 @@ def test_a_job_without_state_is_asked_too(place, values):
     check_equal(job.rows("--accept-loss", topic), list(values), "rows")
 
 
-def test_each_start_with_adopt_says_that_it_does_not_check(place):
-    job = replaced(place, "vwxyz")[1]
-    job.counts(5, "--adopt", "kafka").says("warning: .* without checking")
-    job.counts(None, "--adopt", "kafka").says("warning: .* without checking")
-    job.counts(None).says_not("warning")
+def test_adopt_names_other_messages_and_leaves_no_partition_unchecked(place):
+    topic, job = replaced(place, "xyz")
+    job.counts(None, "--adopt", "kafka").says(f"warning: .* {topic} has other messages")
+    job.counts(None, "--adopt", "kafka").says_not("warning")
+    broker.shared().delete_topic(topic)
+    broker.shared().send(broker.shared().create_topic(topic), "12345")
+    job.once().exits(3).says("has a different message")
 
 
 def test_another_host_and_name_go_on(place):

@@ -32,7 +32,9 @@ static void assign(struct block_queue *f)
         const struct kafka_partition *p = &f->positions->items[i];
         if (p->is_assigned && !(f->once && p->is_at_end)) {
             ranges[count] = range_of(f, i, p->handed, f->once ? p->end : OFFSET_UNKNOWN);
-            ranges[count++].may_skip = p->may_skip && position_equals(&p->handed, &p->committed);
+            bool is_committed = position_equals(&p->handed, &p->committed);
+            ranges[count].may_skip = p->may_skip && is_committed;
+            ranges[count++].may_adopt = p->may_adopt && is_committed;
         }
     }
     drop(&f->rest);

@@ -10,6 +10,7 @@
 #include "connectors/kafka/source/client_thread.h"
 #include "connectors/kafka/source/connections.h"
 #include "connectors/kafka/source/converter.h"
+#include "pipeline/data/doubts.h"
 
 #define WAIT_MS    100
 #define ASK_MS     2000
@@ -200,6 +201,17 @@ static void enter_lane(struct fetcher *f, const rd_kafka_message_t *m)
     }
 }
 
+static void report_adoption(const struct fetcher *f, struct partition_cursor *t)
+{
+    OWNED char *topic = text_format("%s adopts %s", f->thread.label, t->range->topic);
+    doubts_note(topic,
+                "%s: the topic %s has other messages than the job has read. With --adopt, it goes "
+                "on from the position, and skips the messages before it. Leave the option out from "
+                "now on",
+                f->thread.label, t->range->topic);
+    t->has_adopted = false;
+}
+
 static void on_message(rd_kafka_message_t *m, void *context)
 {
     struct fetcher *f = context;
@@ -223,6 +235,9 @@ static void on_message(rd_kafka_message_t *m, void *context)
             l->partition_cursor.state = PARTITION_CURSOR_STOPPED;
         }
         partition_cursor_message(&l->partition_cursor, &message);
+        if (l->partition_cursor.has_adopted) {
+            report_adoption(f, &l->partition_cursor);
+        }
     }
 }
 

@@ -134,19 +134,11 @@ static int note_gone(const struct kafka_source *s, const struct kafka_partition 
     return 0;
 }
 
-/* Before the first fetch. --adopt gives up the marks, which would show other messages. */
+/* Before the first fetch. */
 static void obey_guard(struct kafka_source *s)
 {
-    if (!s->base.guard.is_adopted || s->positions.count == 0) {
-        return;
-    }
-    log_warn("%s: with --adopt %s, it goes on from the position without checking that the topics "
-             "are the same, and skips messages if they are not. Leave the option out from now on",
-             s->label, s->base.guard.name);
     for (uint32_t i = 0; i < s->positions.count; i++) {
-        struct kafka_partition *p = &s->positions.items[i];
-        p->committed = p->handed = (struct kafka_position){.next = p->committed.next};
-        s->unstored |= 1u << p->shard;
+        s->positions.items[i].may_adopt = s->base.guard.is_adopted;
     }
 }
 
@@ -311,9 +303,17 @@ static bool confirm(struct source *base, int64_t age_ms_max)
     return answer != DISCOVERY_WAITS;
 }
 
+/* A mark that --adopt has replaced must be stored, although no message has come. */
 static bool wants_commit(const struct source *base)
 {
-    return seen(base)->unstored != 0;
+    const struct kafka_source *s = seen(base);
+    for (uint32_t i = 0; s->base.guard.is_adopted && i < s->positions.count; i++) {
+        const struct kafka_partition *p = &s->positions.items[i];
+        if (p->may_adopt && p->handed.mark_hash != p->committed.mark_hash) {
+            return true;
+        }
+    }
+    return s->unstored != 0;
 }
 
 static uint32_t changed_shards(const struct kafka_source *s)

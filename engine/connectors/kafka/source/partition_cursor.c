@@ -18,7 +18,8 @@ uint32_t partition_cursor_init(struct partition_cursor *t, const struct kafka_ra
                                    .last = &ranges[n - 1],
                                    .message_batches = message_batches,
                                    .at = ranges->from,
-                                   .may_skip = ranges->may_skip};
+                                   .may_skip = ranges->may_skip,
+                                   .may_adopt = ranges->may_adopt};
     return n;
 }
 
@@ -92,7 +93,7 @@ static void end_range(struct partition_cursor *t)
 static inline void advance_to(struct partition_cursor *t, uint64_t offset)
 {
     t->is_sure = true;
-    t->may_skip = false;
+    t->may_skip = t->may_adopt = false;
     while (offset >= t->range->to && t->state == PARTITION_CURSOR_READING) {
         end_range(t);
     }
@@ -112,7 +113,12 @@ static void check_mark(struct partition_cursor *t, const struct message *m)
     if (m->offset + 1 != t->at.mark_end) {
         return;
     }
-    if (position_after(m).mark_hash != t->at.mark_hash) {
+    uint64_t hash = position_after(m).mark_hash;
+    if (hash != t->at.mark_hash && t->may_adopt) {
+        t->at.mark_hash = hash;
+        t->has_adopted = true;
+    }
+    if (hash != t->at.mark_hash) {
         t->state = PARTITION_CURSOR_REPLACED;
     } else if (t->at.mark_end == t->at.next) {
         advance_to(t, t->at.next);

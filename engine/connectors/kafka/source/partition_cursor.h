@@ -24,8 +24,9 @@ struct kafka_range {
     const char *topic;  /**< borrowed from them */
     int32_t number;
     struct kafka_position from;
-    uint64_t to;   /**< the first offset after it; OFFSET_UNKNOWN: it has no end */
-    bool may_skip; /**< if `from` is lost, it goes on with what the topic has */
+    uint64_t to;    /**< the first offset after it; OFFSET_UNKNOWN: it has no end */
+    bool may_skip;  /**< if `from` is lost, it goes on with what the topic has */
+    bool may_adopt; /**< another message at the mark of `from` becomes the mark */
 };
 
 enum partition_cursor_state {
@@ -55,6 +56,8 @@ struct partition_cursor {
     bool mark_is_gone; /**< the next start does not look for it */
     bool seeks_mark;   /**< the last start did */
     bool may_skip;
+    bool may_adopt;
+    bool has_adopted; /**< another message at the mark; the fetcher reports and clears it */
 };
 
 /** Take the first range, and those after it that go on in its partition. @return how many */

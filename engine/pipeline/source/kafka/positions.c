@@ -142,6 +142,7 @@ void positions_commit(struct positions *all)
     for (uint32_t i = 0; i < all->count; i++) {
         struct kafka_partition *p = &all->items[i];
         p->may_skip = p->may_skip && !has_moved(p) && !p->is_at_end;
+        p->may_adopt = p->may_adopt && !has_moved(p) && !p->is_at_end;
         p->committed = p->handed;
         p->history = p->handed_history;
         p->block_count = 0;

@@ -53,7 +53,8 @@ struct kafka_partition {
     bool is_assigned;                    /**< the source reads it */
     uint64_t awaited;                    /**< its end after source_mark, or OFFSET_UNKNOWN */
     bool is_at_end;                      /**< it had no more messages at `handed` */
-    bool may_skip; /**< if `committed` is lost, go on with what the topic has */
+    bool may_skip;  /**< if `committed` is lost, go on with what the topic has */
+    bool may_adopt; /**< if the topic has another message at the mark, go on after that */
 };
 
 struct positions {
