@@ -3,6 +3,8 @@
  * of the log, with the position as its bookmark, so a crash keeps both or neither. A position that
  * may not fit the server's data comes before the source's guard (source/position_guard.h).
  */
+#include <unistd.h>
+
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/lock.h"
@@ -14,8 +16,9 @@
 #include "pipeline/source/received/received_message.h"
 #include "pipeline/source/received/receiver_source.h"
 
-#define WARNING_US      INT64_C(60000000) /* between two warnings of one outage */
-#define STALL_DEADLINES 12                /* a minute, with the default deadline */
+#define WARNING_US         INT64_C(60000000) /* between two warnings of one outage */
+#define STALL_DEADLINES    12                /* a minute, with the default deadline */
+#define PROBE_PAUSE_MS_MAX 2000              /* after longer pauses, the running source decides */
 
 /* While the thread runs, only the thread uses these fields. */
 struct receive_lua {
@@ -261,12 +264,13 @@ static void *read_on_thread(void *context)
         s->is_refused = false;
         connector_begin(&s->connector, "read", s->is_once);
         int rc = connector_run(&s->connector, &outcome, &e);
+        bool is_busy = rc == 0 && strcmp(outcome, "more") == 0;
         if (rc == 0) {
             note_progress(s);
             pages_return(&s->pages);
         }
         goes_on = rc == 0 || (rc != MILL_ESTOPPED && bear_failure(s, &e));
-        s->is_starting = false;
+        s->is_starting = s->is_starting && is_busy;
     }
     if (s->has_caught_up) {
         receive_thread_end_input(&s->thread, &(struct error){0});
@@ -360,7 +364,20 @@ struct probe {
     const struct receiver_position_probe *asked;
     struct connector connector;
     struct error refusal;
+    int64_t paused_ms;
 };
+
+/* `recognize` may look twice, to tell a field such as an age from other data. */
+static int pause_probe(struct probe *p, struct slice given)
+{
+    int64_t ms = (int64_t)tuple_take_number(&given);
+    if (ms > PROBE_PAUSE_MS_MAX - p->paused_ms) {
+        return MILL_ESTOPPED;
+    }
+    p->paused_ms += ms > 0 ? ms : 1;
+    usleep((useconds_t)(ms * 1000));
+    return 0;
+}
 
 static int answer_probe(void *context, const char *name, struct slice given, struct buffer *into,
                         struct error *e)
@@ -374,7 +391,10 @@ static int answer_probe(void *context, const char *name, struct slice given, str
         (void)judge_position(&p->asked->guard, given, into, &p->refusal);
         return MILL_ESTOPPED;
     }
-    bool is_over = strcmp(name, "give") == 0 || strcmp(name, "sleep") == 0;
+    if (strcmp(name, "sleep") == 0) {
+        return pause_probe(p, given);
+    }
+    bool is_over = strcmp(name, "give") == 0;
     return is_over ? MILL_ESTOPPED : net_call(&p->connector.net, name, given, into, e);
 }
 

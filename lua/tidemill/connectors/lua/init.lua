@@ -42,7 +42,8 @@ local CONNECTOR = {
          help = "`read(o, position, net, give)` makes it [a source](connectors/lua.md#a-source).",
       },
       recognize = {
-         type = "function", shape = "fun(o: table, position: any, net: table): boolean?, string?",
+         type = "function",
+         shape = 'fun(o: table, position: any, net: table): boolean|"suspect"|nil, string?',
          help = "`recognize(o, position, net)` returns whether the server has [the data of the "
             .. "position](connectors/lua.md#recognizing-the-data).",
       },
