@@ -1,14 +1,16 @@
 -- Goal: pages without a cursor lose nothing at their edges. Method: played APIs.
 local simulation = require "tests.connectors.poll_http.simulation"
 
---- Pages of two, whose links hold until `list.era` changes.
-local function run_of(list)
+--- Pages whose links hold until `list.era` changes.
+local function run_of(list, size)
+   size = size or 2
    return simulation.new(simulation.played_api({}, function(path)
       local at, era = path:match("at=(%d+)&era=(%d+)")
       if era and tonumber(era) ~= (list.era or 0) then return nil end
       at = tonumber(at or 0)
-      return "[" .. table.concat(list, ",", at + 1, math.min(at + 2, #list)) .. "]",
-         { link = list[at + 3] and ("<?at=%d&era=%d>; rel=next"):format(at + 2, list.era or 0) }
+      return "[" .. table.concat(list, ",", at + 1, math.min(at + size, #list)) .. "]",
+         { link = list[at + size + 1]
+            and ("<?at=%d&era=%d>; rel=next"):format(at + size, list.era or 0) }
    end))
 end
 
@@ -79,16 +81,28 @@ it("names the field of the next page, if the script does not", function()
    end
 end)
 
-it("says that a list grows in its middle, but not that a record has changed", function()
-   for _, grows in ipairs { true, false } do
-      local list = numbered(21)
-      local run = run_of(list)
+it("reads a record that appears on an early page, but not one that has changed there", function()
+   for _, step in ipairs { 1, -1 } do
+      local list = {}
+      local function record(id, at) return ('{"id":%d,"updated_at":%d}'):format(id, 1.7e9 + at) end
+      for n = 1, 41 do list[n] = record(500 + 10 * n * step, n * step) end
+      local run = run_of(list, 5)
       run:live(run.api.now + 60000)
-      if not grows then table.remove(list, 19) end
-      table.insert(list, 19, '{"n":0}')
-      run:live(run.api.now + 400000)
-      assert.equal(grows, run.warnings.unordered_pages ~= nil)
+      list[15] = record(500 + 150 * step, 99)
+      table.insert(list, 20, record(500 + 195 * step, 0))
+      run:live(run.api.now + 2000000)
+      assert.same({ 42, list[20], {} }, { #run.records, run.records[42], run.warnings })
    end
+end)
+
+it("does not read changed records again that have no name, and are in order of time", function()
+   local list = {}
+   for n = 1, 41 do list[n] = ('{"created":%d,"paid":false}'):format(1.7e9 + n) end
+   local run = run_of(list, 5)
+   run:live(run.api.now + 60000)
+   list[15] = list[15]:gsub("false", "true")
+   run:live(run.api.now + 2000000)
+   assert.same({ 41, {} }, { #run.records, run.warnings })
 end)
 
 it("says that release 0.4.0 has waited at the wrong end", function()

@@ -62,7 +62,21 @@ it("ids that turn out to have no order are taken for names", function()
    assert.equal("5 7 3 9 1 2", table.concat(run.records, " "):gsub('{"id":(%d)[^}]*}', "%1"))
 end)
 
-it("says at the first read that it cannot remember all recent records", function()
+it("says that a page with the newest first is full, but not that a list is short", function()
+   for size, is_full in pairs { [3] = true, [7] = true, [9] = false } do
+      local list = { 7, 6, 5, 4, 3, 2, 1 }
+      local run = run_of("at", function(p)
+         return first(size, list, function(value) return value > (p or 0) end)
+      end)
+      run:live(run.api.now + 60000)
+      assert.same({}, run.warnings)
+      table.insert(list, 1, 8)
+      run:live(run.api.now + 60000)
+      assert.equal(is_full, run.warnings.missed_pages ~= nil, size)
+   end
+end)
+
+it("waits before it forgets records of a backlog, unless their time is old", function()
    for _, age_s in ipairs { 3, 3600 } do
       local list = {}
       for n = 1, 2100 do list[n] = (1.8e9 - age_s) * 1000 + n end
@@ -70,6 +84,6 @@ it("says at the first read that it cannot remember all recent records", function
          return first(500, list, function(value) return value > (p or 0) end)
       end)
       run:once()
-      assert.equal(age_s == 3, run.warnings.short_overlaps ~= nil)
+      assert.same({ age_s == 3, {} }, { run.api.now > 1.8e12, run.warnings })
    end
 end)

@@ -1,6 +1,6 @@
 --- An API whose habits come from a seed, with a simulated clock. It knows nothing of the cursor.
 -- Its functions are lists of independent habits.
--- luacheck: max cyclomatic complexity 30
+-- luacheck: max cyclomatic complexity 35
 local M = {}
 
 local START_S = 1714557600
@@ -19,6 +19,9 @@ local PAGINGS = {
    { name = "time and token", options = { cursor = "updated_at", parameter = "since",
       next = "meta.next", next_parameter = "token" } },
 }
+
+--- The pagings in which a record may appear anywhere in the list.
+local BY_PAGE = { link = true, token = true, ["opaque id"] = true }
 
 local Api = {}
 Api.__index = Api
@@ -58,6 +61,9 @@ function M.new(seed, habits)
    api.has_deletions = not api.has_updates and one_in(4)
    if paging.name == "time before" then api.is_falling, api.has_updates = true, false end
    api.tokens_expire = (paging.name == "token" or paging.name == "time and token") and one_in(4)
+   api.is_by_name = BY_PAGE[paging.name] and one_in(5)
+   api.has_backdated = BY_PAGE[paging.name] and one_in(4)
+   api.is_undated = paging.name ~= "time before" and one_in(3)
    for name, value in pairs(habits) do api[name] = value end
    api.options = { url = "http://127.0.0.1/items", records = "items", every = roll(8) .. "s" }
    for name, value in pairs(paging.options or {}) do api.options[name] = value end
@@ -82,6 +88,20 @@ function Api:insert(second, visible_ms)
    local is_opaque = self.paging == "opaque id" or self.paging ~= "id" and not self.has_times
    self.rows[n] = { n = n, id = is_opaque and ('"r%x"'):format(n * 2654435761 % 2 ^ 31) or n,
       created = second, updated = second, version = 1, order = n, visible_ms = visible_ms }
+   if self.is_by_name then self.rows[n].order = n * 7919 % 100003 end
+   return self.rows[n]
+end
+
+--- A record that is listed among those of long ago.
+function Api:backdate()
+   local other = self.rows[self.roll(#self.rows + 1)]
+   if not other then return end
+   self:insert(other.created, 0).order = other.order + (#self.rows + 1) / 1e5
+end
+
+--- The server gets other data: records with the same ids and other values, but for one.
+function Api:replace()
+   self.is_replaced, self.twin = true, self.rows[#self.rows - 1]
 end
 
 --- Let time pass. While the API is busy, records come and change.
@@ -94,6 +114,7 @@ function Api:pass(ms)
          self:insert(second, second * 1000 + delay)
       end
       if roll(4) == 1 then self:update(second) end
+      if self.has_backdated and roll(20) == 1 then self:backdate() end
       local row = self.has_deletions and roll(10) == 1 and self.rows[roll(#self.rows + 1)]
       if row then row.visible_ms, row.is_deleted = math.huge, true end
    end
@@ -113,9 +134,14 @@ function Api:time(second)
 end
 
 function Api:text(row)
-   return ('{"id":%s,"name":"n%d","version":%d%s%s}'):format(row.id, row.n, row.version,
-      self.has_times and ',"created":' .. self:time(row.created) .. ',"updated_at":'
-         .. self:time(row.updated) or "", self.has_age and ',"age":' .. self.requests or "")
+   local name = self.is_replaced and row ~= self.twin and "other" or "n"
+   local shift = name == "other" and 1 or 0
+   local created = self.is_undated and "" or ',"created":'
+      .. self:time(row.created - shift)
+   local updated = row.updated - (self.paging:find("time") and 0 or shift)
+   local times = self.has_times and created .. ',"updated_at":' .. self:time(updated) or ""
+   return ('{"id":%s,"name":"%s%d","version":%d%s%s}'):format(row.id, name, row.n,
+      row.version + shift, times, self.has_age and ',"age":' .. self.requests or "")
 end
 
 --- A number by which the list is sorted.

@@ -38,21 +38,16 @@ it("more records than a position holds come once, at a cost that grows with them
    end
 end)
 
-it("`every` bounds the requests once it has caught up", function()
-   for _, paging in ipairs { "link", "token", "feed", "opaque id", "id", "time",
-      "time and link" } do
-      for _, is_falling in ipairs { false, paging ~= "feed" and paging ~= "time" } do
-         local api = simulation.plain_api { paging = paging, is_falling = is_falling, count = 200,
-            size = 25, ties = 2 }
-         api.options.every = "2s"
+it("a record that appears late, far back in the first read, comes once", function()
+   for _, habits in ipairs(LARGE) do
+      habits.count, habits.size, habits.ties = 4500, 250, 3
+      local api = simulation.plain_api(habits)
+      if not api.paging:find("time") then
+         api.rows[100].visible_ms, api.rows[2000].visible_ms = api.now + 8000, api.now + 8000
          local run = simulation.new(api)
-         run:live(api.now + 30000)
-         for _, most in ipairs { 1.3, 2.5 } do
-            local before = api.requests
-            run:live(api.now + 120000)
-            assert(api.requests - before <= 60 * most, api:describe() .. api.requests - before)
-            api.is_busy = true
-         end
+         run:live(api.now + 5000, 30)
+         run:live(api.now + 40000)
+         assert.is_nil(run:judge(), api:describe())
       end
    end
 end)

@@ -1,43 +1,33 @@
--- Goal: other data at the same address is said, and the usual changes are not. Method: a played
--- API, whose records are replaced between two runs.
+-- Goal: no record of other data is given, wherever the job was, and records that change cost few
+-- requests. Method: the mock, and a played API. passes_spec.lua replaces the data of a running job.
 local simulation = require "tests.connectors.poll_http.simulation"
 
---- @param ... formats of the records before and after, and how many there are after
-local function warns(options, before, after, count)
-   local format, last, api = before, 5, nil
-   api = simulation.played_api(options, function(path)
-      local texts, from = {}, tonumber(path:match("p=(%d+)") or 0)
-      for n = 1, last do
-         local text = format:gsub("N", n):gsub("AGE", api.requests)
-         if tonumber(text:match(options.cursor .. '":(%d+)')) > from then
-            texts[#texts + 1] = text
-         end
+it("a pass that was killed does not go on with other data", function()
+   for _, paging in ipairs { "link", "token", "opaque id", "id", "time and link" } do
+      for _, is_falling in ipairs { false, true } do
+         local api = simulation.plain_api { paging = paging, is_falling = is_falling, count = 200,
+            size = 10, ties = 2, is_undated = true }
+         local run = simulation.new(api)
+         run:live(math.huge, 25)
+         local count = #run.records
+         assert(count > 0 and count < 200, count)
+         api:replace()
+         run:once()
+         assert.same({ true, count }, { run.is_refused, #run.records }, api:describe())
       end
-      return "[" .. table.concat(texts, ",") .. "]"
-   end)
-   local run = simulation.new(api)
-   run:live(api.now + 60000)
-   format, last = after, count
-   run:once()
-   assert.is_nil(run.failure)
-   return run.warnings.changed_last_rows ~= nil
-end
-
-local BY_ID = { cursor = "id", parameter = "p" }
-local BY_TIME = { cursor = "at", parameter = "p", key = "id" }
-local TEST, REAL = '{"id":N,"shop":"test"}', '{"id":N,"shop":"real"}'
-
-it("says that the last records have changed, or are gone", function()
-   assert.is_true(warns(BY_ID, TEST, REAL, 9))
-   assert.is_true(warns(BY_ID, TEST, REAL, 2))
-   assert.is_true(warns(BY_TIME, '{"id":N,"at":171455760N}', '{"id":1N,"at":171455770N}', 9))
+   end
 end)
 
-it("is quiet about the same records, also with an age, a new state or a new time", function()
-   assert.is_false(warns(BY_ID, TEST, TEST, 9))
-   assert.is_false(warns(BY_ID, '{"id":N,"a":1,"age":AGE}', '{"id":N,"a":1,"age":AGE}', 9))
-   assert.is_false(warns(BY_ID, '{"id":N,"created":171455760N,"paid":false}',
-      '{"id":N,"created":171455760N,"paid":true}', 9))
-   assert.is_false(warns(BY_TIME, '{"id":N,"at":171455760N,"a":1}',
-      '{"id":N,"at":171455770N,"a":2}', 9))
+it("records whose state changes soon after they come are the same data", function()
+   local run
+   run = simulation.new(simulation.played_api({ cursor = "id", parameter = "p" }, function(path)
+      local texts, last = {}, 10 + 3 * math.floor((run.api.now - 1.8e12) / 10000)
+      for n = tonumber(path:match("p=(%d+)") or 0) + 1, last do
+         texts[#texts + 1] = ('{"id":%d,"paid":%s}'):format(n, n < last - 2)
+      end
+      return "[" .. table.concat(texts, ",") .. "]"
+   end))
+   run:live(run.api.now + 1000000)
+   assert.same({}, run.warnings)
+   assert(#run.records > 300 and run.api.requests < 220, run.api.requests)
 end)

@@ -6,6 +6,7 @@ local session = require "tidemill.connectors.lua.session"
 local M = {}
 
 local BUSY_MS, QUIET_MS = 120000, 90000
+local SWEEP_MS = 70000 -- for each page
 local REQUESTS_MAX = 20000
 
 --- The source as a script with these options has it.
@@ -68,6 +69,10 @@ function Run:live(until_ms, calls, is_once)
       if failure then
          self.failure = failure
          table.insert(self.story, failure)
+         if failure:find("^recognize has returned false") and self.api.is_replaced then
+            self.is_refused = true
+            return
+         end
          assert(not failure:find("^tidemill%.") and not is_final or self.may_fail, failure)
          self.api:pass(300)
       end
@@ -100,13 +105,46 @@ end
 function Run:judge_warnings()
    local api = self.api
    local is_fair = {
-      restless_fields = api.has_age, missed_pages = api.is_falling and not api.options.next,
+      restless_fields = api.has_age,
+      missed_pages = api.is_falling and not api.options.next
+         and (api.size >= 10 or api.is_unreadable),
       unordered_pages = api.is_by_creation and not api.options.next,
       changed_last_rows = api.rows[1] and api.rows[1].is_deleted, -- it was the only record
    }
    for name, text in pairs(self.warnings) do
       if not is_fair[name] then return "it warns: " .. text end
    end
+end
+
+--- A record on an early page comes with the next sweep.
+function Run:await_sweep()
+   local api = self.api
+   for _ = 1, (api.is_by_name or api.has_backdated) and #api.rows / api.size + 1 or 0 do
+      if not self:judge() then return end
+      self:live(api.now + SWEEP_MS)
+   end
+end
+
+--- Replace the server's data while the job runs, or between two of its lives. The job must stop
+--- before it gives a record of the other data.
+--- @return what is wrong
+function Run:judge_replacement(roll)
+   local api, pass = self.api, self.api.pass
+   local count = #self.records
+   if count < 20 or api.paging == "time before" or api.is_unreadable then return nil end
+   local replaced_ms = api.now + (api.paging == "feed" and 0 or roll(2) * 15000 - 15000)
+   function api.pass(_, ms)
+      pass(api, ms)
+      if (ms >= 1000 or ms == 0) and api.now >= replaced_ms and not api.is_replaced then
+         api:replace()
+         api:insert(math.floor(api.now / 1000), 0)
+      end
+   end
+   api:pass(0)
+   self:live(api.now + QUIET_MS)
+   if not self.is_refused then return "it goes on with other data" end
+   local may_leak = api.paging == "opaque id" and not api.is_falling
+   return #self.records > count + (may_leak and 1 or 0) and "it gives other data" or nil
 end
 
 --- @return what is wrong, and the run
@@ -124,7 +162,8 @@ function M.run(seed, habits)
       run:live(api.now + QUIET_MS)
       api.error_rate = 1e9
       run:live(api.now + QUIET_MS / 3)
-      return run:judge()
+      run:await_sweep()
+      return run:judge() or seed % 2 == 0 and run:judge_replacement(roll) or nil
    end)
    if ok and not wrong then return nil, run end
    return ("seed %d (%s): %s"):format(seed, api:describe(), wrong), run
@@ -133,7 +172,8 @@ end
 --- An API without surprises, but for the given habits.
 function M.plain_api(habits)
    for _, name in ipairs { "is_falling", "has_late", "has_updates", "has_empty_pages", "has_age",
-      "is_by_creation", "tokens_expire", "has_deletions", "has_more_field" } do
+      "is_by_creation", "tokens_expire", "has_deletions", "has_more_field", "is_by_name",
+      "has_backdated", "is_undated" } do
       habits[name] = habits[name] or false
    end
    habits.error_rate, habits.has_times = 1e9, habits.has_times ~= false

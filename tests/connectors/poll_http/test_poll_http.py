@@ -9,6 +9,7 @@ import pytest
 
 from connected import Connected
 from harness import check, check_equal
+from moving_source import GO_ON, INTO, WAYS, WITHOUT, Counting, way_in
 from paged_api import STYLES, answer_page, paged_api, record
 from web_server import serve
 
@@ -97,7 +98,7 @@ def test_a_secret_in_a_link_stays_off_the_disk(place):
 
 
 MISTAKES = {
-    "newest records come first": (STYLES["after"], [{"id": 10}, {"id": 9}], 0),
+    "newest records come first": (STYLES["after"], [{"id": n} for n in range(19, 9, -1)], 0),
     "check parameter": (STYLES["after"], [{"id": 9}, {"id": 10}], 0),
     "check cursor and records": (STYLES["after"], {"items": [{"id": 1}]}, 1),
     "check the option next": ('records = "a", next = "b"', {"a": [{}], "b": {"href": "?p=2"}}, 1),
@@ -117,12 +118,11 @@ def test_an_api_that_does_not_fit_is_named(place, words):
 
 def test_a_key_identifies_the_changed_records_of_the_largest_page(place):
     def answer(request):
-        request.answer(200, json.dumps([{"id": n, "age": request.number}
-                                        for n in range((2999, 5, 3000)[request.number - 1])]))
+        request.answer(200, json.dumps([{"id": n, "age": request.number} for n in range(count)]))
 
     with serve(answer) as api:
         job = reader(place, api.url, 'key = "id"')
-        for _ in range(3):
+        for count in 2999, 5, 3000:
             job.once().exits(0)
     check_equal([row["id"] for row in job.rows()], list(range(3000)), "ids")
 
@@ -226,3 +226,50 @@ def test_a_position_follows_its_records_to_another_server(place, shop):
             job.once().exits(0)
     check_equal([row["id"] for row in job.rows()],
                 [1, 2, 3, 4, 5] if shop == "test" else [1, 2, 3, 1, 2, 3, 4, 5], "ids")
+
+
+def shop_api(shop):
+    """`shop` has the name and the number of the orders, and may change."""
+    return serve(lambda r: r.answer(200, json.dumps([
+        {"id": n, "shop": shop["name"]}
+        for n in range(int(r.path.partition("=")[2] or 0) + 1, shop["count"] + 1)][:5])))
+
+
+def orders(api):
+    return f'poll_http {{ url = "{api.url}", every = "20ms", {STYLES["after"]} }}'
+
+
+@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize("move", ("same address", "start", "reload"))
+def test_other_data_is_refused_with_ways_that_work(place, move, way):
+    test, real = {"name": "test", "count": 12}, {"name": "real", "count": 20}
+    with shop_api(test) as first, shop_api(real) as second:
+        job = Counting(place, orders(first))
+        job.counts(12)
+        if move == "same address":
+            test.update(real)
+        job.takes(way, orders(first if move == "same address" else second),
+                  {GO_ON: 20, INTO: 32, WITHOUT: 20}[way], move == "reload")
+
+
+def test_a_running_source_stops_at_other_data_until_a_reload_decides(place):
+    shop = {"name": "test", "count": 12}
+    with shop_api(shop) as api:
+        job = Counting(place, orders(api)).start().reaches(12)
+        shop.update(name="real", count=20)
+        job.running.wait_for_text("seems to be of other data")
+        job.reaches(12).reload("--reread", "poll_http", "--reset-state", "running_count").exits(0)
+        job.reaches(20).stop()
+
+
+def test_suspect_data_without_a_state_is_refused_and_the_first_edition_warns(place):
+    for edition in 1, 2:
+        shop = {"name": "test", "count": 12}
+        with shop_api(shop) as api:
+            job = Counting(place, orders(api), edition, steps="")
+            job.rows("--fresh")
+            shop.update(name="real", count=14)
+            options = way_in(job.once(), "from the position") if edition == 2 else ()
+            check_equal([row["id"] for row in job.rows(*options)], [13, 14], "ids")
+            job.said.says("warning: .* seems to be of other data")
+            job.once().exits(0).says_not("warning")

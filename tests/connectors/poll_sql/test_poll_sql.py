@@ -8,6 +8,7 @@ import psycopg2
 import servers
 from connected import Connected
 from harness import check_equal
+from moving_source import GO_ON, INTO, WAYS, WITHOUT, Counting
 
 NUMBERS = itertools.count()
 
@@ -323,3 +324,16 @@ def test_a_position_belongs_to_the_rows_and_not_to_their_address(place, kind, it
         job = reader(place, database, 'cursor = "id"')
         job.once().exits(0)
     check_equal(ids(job), [*range(4), *range(4 if item == "test" else 0, 6)], "ids")
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_other_rows_in_the_same_table_are_refused_although_one_is_equal(place, way):
+    database = Sqlite(place)
+    database.run("CREATE TABLE t (id integer, item text)")
+    database.run("INSERT INTO t VALUES " + ", ".join(f"({n}, 'test')" for n in range(9)))
+    source = f'poll_sql {{ {database.address}, query = "SELECT * FROM t", cursor = "id" }}'
+    job = Counting(place, source)
+    job.counts(9)
+    database.run("UPDATE t SET item = 'real' WHERE id <> 8")
+    database.run("INSERT INTO t VALUES (9, 'real')")
+    job.takes(way, source, {GO_ON: 10, INTO: 19, WITHOUT: 10}[way], False)

@@ -25,11 +25,16 @@ local M = {}
 ---@field has_key boolean? no other record has that id
 ---@field is_fixed boolean? a new text with a known id is no new version
 ---@field is_plain boolean? each new text is a new version, also in restless fields
+---@field changed_at string? a time of change that is not in its id
 ---@field may_be_twin boolean? an equal record on an earlier page may be another record
 ---@field digest string? of the id
 ---@field version string? a digest
 ---@field entry tidemill.CursorEntry? it is known
 ---@field earlier tidemill.CursorEntry? another version of it is known
+
+---@class tidemill.CursorPass
+---@field from string? the rank after which it began
+---@field near string? records up to this rank are too far back to shift onto the page
 
 ---@class tidemill.CursorMark
 ---@field rank string
@@ -61,7 +66,7 @@ Cursor.__index = Cursor
 
 M.ENTRIES_MAX = 3000 -- a position has room for 60 KiB
 M.LOOK_MS = 1100 -- between two looks at a changed record: longer than a second
-local ENTRIES_BETWEEN_PASSES = 2000
+M.ENTRIES_BETWEEN_PASSES = 2000
 local MARKS_BYTES_MAX, GROUPS_MAX = 6 * 1024, 40
 local RESTLESS_CHANGES, LOOKS_MAX = 3, 8
 local KEPT_TEXT_BYTES_MAX = 2048
@@ -219,13 +224,15 @@ end
 
 --- Find what is known of the records of a page: it sets their `entry` or `earlier`.
 ---@param items tidemill.CursorItem[]
----@param from string? the rank after which the pass began
-function Cursor:match(items, from)
+---@param pass tidemill.CursorPass?
+function Cursor:match(items, pass)
+   pass = pass or NONE
+   local from, near = pass.from, pass.near or ""
    local taken, item, may_be_shifted = {}, items[1], self:identify(items) and #items > 1
    local function is_behind(entry) return entry.is_met or from ~= nil and entry.rank <= from end
    local function is_same(entry)
       if entry.version ~= item.version then return false end
-      return not item.may_be_twin or may_be_shifted or not is_behind(entry)
+      return not (item.may_be_twin and is_behind(entry)) or may_be_shifted and entry.rank > near
    end
    local function is_as_good(entry)
       return item.is_fixed or entry.version == digest.UNKNOWN
@@ -280,7 +287,8 @@ local function watch(watched, changed)
    local restless, same, others = nil, 0, 0
    for id, item in pairs(changed) do
       local last, now = watched[id], { item = item, changes = 0 }
-      if last and last.item.version == item.version then
+      local has_new_time = last and last.item.changed_at ~= item.changed_at
+      if has_new_time or last and last.item.version == item.version then
          same = same + 1
       elseif last then
          now.changes, now.names = last.changes + 1, digest.differences(last.item.text, item.text)
@@ -295,11 +303,11 @@ end
 --- Look at a page until its changed records have come to rest, or never do.
 ---@package
 ---@param items tidemill.CursorItem[] matched
----@param from string?
+---@param pass tidemill.CursorPass?
 ---@param look fun(): tidemill.CursorItem[]
 ---@return tidemill.CursorItem[] items of the last look
 ---@return table<string, true>? restless
-function Cursor:find_restless(items, from, look)
+function Cursor:find_restless(items, pass, look)
    local watched, is_probe = {}, not self.is_probed
    for _ = 1, LOOKS_MAX do
       local changed = find_changed(items, is_probe)
@@ -310,7 +318,7 @@ function Cursor:find_restless(items, from, look)
          return items, restless
       end
       items = look()
-      self:match(items, from)
+      self:match(items, pass)
    end
    return items
 end
@@ -319,18 +327,18 @@ end
 --- page again: a second change within a second stays, but an age goes on changing. The very first
 --- page with keys is probed in the same way, before any version is stored.
 ---@param items tidemill.CursorItem[]
----@param from string? as for match
+---@param pass tidemill.CursorPass?
 ---@param look fun(): tidemill.CursorItem[] waits for M.LOOK_MS, and reads the page again
 ---@return tidemill.CursorItem[] items of the last look
 ---@return string? warning if it has found restless fields
-function Cursor:examine(items, from, look)
-   self:match(items, from)
+function Cursor:examine(items, pass, look)
+   self:match(items, pass)
    if self.is_calm then return items end
    local restless
-   items, restless = self:find_restless(items, from, look)
+   items, restless = self:find_restless(items, pass, look)
    if not restless then return items end
    self:ignore(restless)
-   self:match(items, from)
+   self:match(items, pass)
    local names = table.concat(sorted_keys(restless), ", ")
    return items, names ~= "" and ("records differ in each answer in: %s. A change of only these "
       .. "fields is not read"):format(names) or nil
@@ -390,6 +398,17 @@ function Cursor:is_ripe(seen_ms, now) return seen_ms + self.overlap <= now end
 ---@return boolean
 function Cursor:is_settled(entry) return self:is_ripe(entry.ms, self.settled_ms) end
 
+--- Whether the end of a pass would forget entries that are not settled, if it took a page.
+---@param items tidemill.CursorItem[] matched
+---@return boolean
+function Cursor:would_overflow(items)
+   local count = 0
+   if #self.entries + #items <= M.ENTRIES_BETWEEN_PASSES then return false end
+   for _, item in ipairs(items) do count = count + (item.entry and 0 or 1) end
+   for _, entry in ipairs(self.entries) do count = count + (self:is_settled(entry) and 0 or 1) end
+   return count > M.ENTRIES_BETWEEN_PASSES
+end
+
 --- Whether a pass from the floor would settle something. There is one for each `overlap` at most.
 ---@param now number
 ---@return boolean
@@ -440,8 +459,8 @@ function Cursor:finish()
    self.ceiling = nil
    self:raise(ceiling)
    for _, entry in ipairs(self.entries) do entry.is_met = false end
-   local entries = #self.entries > ENTRIES_BETWEEN_PASSES and self:sorted() or NONE
-   for i = #entries - ENTRIES_BETWEEN_PASSES, 1, -1 do
+   local entries = #self.entries > M.ENTRIES_BETWEEN_PASSES and self:sorted() or NONE
+   for i = #entries - M.ENTRIES_BETWEEN_PASSES, 1, -1 do
       if entries[i].place ~= nil then
          is_whole = is_whole and self:is_settled(entries[i])
          self:raise(mark_of(entries[i]))

@@ -255,6 +255,13 @@ function M.find(o, net, request)
    return page
 end
 
+--- Whether a failure is an answer of the server. Else the connection has failed.
+---@param failure string
+---@return boolean
+function M.is_from_server(failure)
+   return (failure:find("HTTP status %d") or failure:find("the answer ", 1, true)) ~= nil
+end
+
 --- Like M.ask, for a token or an id that the server may have forgotten.
 ---@param o table
 ---@param net table

@@ -6,6 +6,7 @@
 local answers = require "tidemill.connectors.poll_http.answers"
 local json_text = require "tidemill.connectors.lua.json_text"
 local scale = require "tidemill.connectors.poll_http.scale"
+local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
 
@@ -24,23 +25,44 @@ local function goes_by_id(s) return s.o.cursor ~= nil and s.o.parameter ~= nil e
 ---@param s tidemill.PolledApi
 ---@param place string?
 ---@return tidemill.PageRequest
-local function request_for(s, place)
+function M.request_for(s, place)
    return goes_by_id(s) and { value = place } or { page = place }
+end
+
+--- Where a pass through a list with the oldest first begins. A thorough one begins at the floor,
+--- or where the floor would be if the position forgot records.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@return tidemill.CursorMark? from nil for the first page
+local function choose_start(s, pass)
+   local c = s.cursor
+   local base = c.floor
+   if sweeps.keeps_all(s) then
+      base = c:find(PAGES_KEPT * s.api.largest, nil, function(entry) return c:is_settled(entry) end)
+   end
+   if pass.is_sweep then
+      pass.is_whole, pass.old_rank = true, base and base.rank
+      return nil
+   end
+   local from = base
+   if not pass.is_thorough then from = c:find(0) end
+   pass.from, pass.near = from and from.rank, base and base.rank
+   pass.is_whole = pass.from == pass.near
+   return from
 end
 
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.begin(s, pass)
-   local c, api = s.cursor, s.api
+   local api = s.api
    api.count = (api.count or 0) + 1
+   pass.first_rank = ("%012d"):format(api.count)
    if api.order == "falling" then
       pass.request, pass.is_whole, pass.number, pass.index = {}, pass.is_thorough, api.count, 0
       return
    end
-   local from = c.floor
-   if not pass.is_thorough then from = c:find(0) end
-   pass.from, pass.is_whole = from and from.rank, from == c.floor
-   pass.request = request_for(s, from and from.place)
+   local from = choose_start(s, pass)
+   pass.request = M.request_for(s, from and from.place)
    if api.tip and not pass.is_thorough then pass.request, pass.is_at_tip = api.tip, true end
    pass.is_at_head = not from and not pass.is_at_tip
    pass.must_check_head = pass.is_thorough or not api.order
@@ -85,8 +107,8 @@ local function item_of(s, rules, text, value)
    local item = { text = text, salt = value, has_key = key ~= nil }
    item.is_plain = rules.is_polled and not key
    if name then
-      local time = rules.changed_at and json_text.field(text, rules.changed_at)
-      item.id = name .. " " .. (time or value)
+      item.id = name .. " " .. value
+      item.changed_at = rules.changed_at and json_text.scalar(text, rules.changed_at)
       item.is_fixed = not (rules.has_versions or item.is_plain)
    elseif s.o.cursor then
       item.id = " " .. value
@@ -122,13 +144,15 @@ local function turn(s, is_sure)
    c:finish()
    c:unrank()
    if has_forgotten then
+      api.census, api.is_counted = nil, nil
       c:filter(function() return false end)
       for _, known in ipairs(api.head) do
          c:add { rank = "!", ms = 0, digest = known[1], version = known[2] }
       end
    end
    for _, entry in ipairs(c.entries) do entry.place = "" end
-   api.order, api.is_sure, api.head, api.tip = "falling", is_sure, nil, nil
+   api.order, api.is_sure = "falling", is_sure
+   api.head, api.tip, api.swept_rank = nil, nil, nil
 end
 
 --- How far the records that were first have moved down.
@@ -194,7 +218,8 @@ local function check_head(s, page, items)
    local is_adopted = s.cursor.floor and not api.head
    local falls = guess == "falling" or not guess and has_grown_in_front(s, page, items)
    if not falls or not api.head then keep_head(s, items) end
-   api.order = api.order or guess
+   api.order, api.is_by_time = api.order or guess, guess ~= nil
+   api.is_nameless = items[1].id == nil
    if not falls then return false end
    if is_adopted then
       s:doubt("missed_pages", "the newest records come first, and an earlier release waited at the "
@@ -262,6 +287,30 @@ local function has_anchor(s, items, reads_all)
    return false
 end
 
+---@param items tidemill.CursorItem[]
+---@param rank string
+---@return boolean
+local function has_known_above(items, rank)
+   for _, item in ipairs(items) do
+      local entry = item.entry or item.earlier
+      if entry and entry.rank > rank then return true end
+   end
+   return false
+end
+
+--- On the pages that only a sweep reads, a record that has changed does not come again.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+local function pass_over_changes(s, pass, items)
+   if pass.old_rank and has_known_above(items, pass.old_rank) then pass.old_rank = nil end
+   for _, item in ipairs((pass.old_rank or pass.is_past_anchor) and items or {}) do
+      item.entry = item.entry or item.earlier
+      s.met.has_grown_inside = s.met.has_grown_inside or not item.entry
+   end
+   if s.api.order == "falling" and has_anchor(s, items, false) then pass.is_past_anchor = true end
+end
+
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
@@ -278,6 +327,7 @@ local function rank_from_head(s, pass, items)
       pass.ends_with_new = reads_all and not last.entry
       pass.is_over = is_at_anchor or not pass.is_thorough and last.entry and not last.entry.is_met
    end
+   if pass.is_sweep then pass.is_over = false end
    pass.index = pass.index + #items
    return function(i) return is_at_anchor and c.floor ~= nil and i > last_known end
 end
@@ -329,6 +379,7 @@ end
 ---@return fun(i: integer): boolean is_forgotten whether a record was given, and then forgotten
 function M.forgotten(s, pass, items)
    local api, first_known = s.api, nil
+   if pass.is_sweep then pass_over_changes(s, pass, items) end
    if api.order == "falling" then return rank_from_head(s, pass, items) end
    api.count = api.count + 1
    for i, item in ipairs(items) do
@@ -415,10 +466,20 @@ end
 ---@param pass tidemill.PagePass
 ---@param have_left boolean as from have_records_left
 local function check_growth(s, pass, have_left)
-   if s.met.has_grown_inside and s.cursor.floor and not (have_left or pass.is_at_tip) then
+   if not s.met.has_grown_inside or have_left or pass.is_at_tip then return end
+   if sweeps.keeps_all(s) then
+      s.api.is_unordered = true
+   elseif s.cursor.floor then
       s:doubt("unordered_pages", "a record has appeared among older ones, so such records on "
          .. "earlier pages are missed; ask for an order by time in the url, or raise overlap")
    end
+end
+
+---@param s tidemill.PolledApi
+---@return number count of the settled records that stay known
+local function count_kept(s)
+   if sweeps.keeps_all(s) then return math.huge end
+   return s.api.order == "falling" and ANCHORS or PAGES_KEPT * s.api.largest
 end
 
 --- A pass from the floor has ended.
@@ -432,7 +493,7 @@ local function settle(s, pass, have_left)
          .. "missed or come twice; page by a cursor")
    end
    if pass.is_thorough and not (have_left and pass.pages > 1) then
-      c:settle(pass.began_ms, is_falling and ANCHORS or PAGES_KEPT * api.largest)
+      c:settle(pass.began_ms, count_kept(s))
    end
 end
 
@@ -447,10 +508,11 @@ function M.finish(s, pass)
    local have_left = s.api.order ~= "falling" and not pass.is_at_tip and have_records_left(s, pass)
    check_growth(s, pass, have_left)
    s.must_look_back = have_left and not pass.is_whole
+   if not (pass.from or pass.is_over or pass.is_at_tip) then sweeps.finish(s, pass) end
    if not pass.is_whole then return end
    if pass.ends_with_new and pass.has_met_known and not pass.is_over then -- it grows at its end
       s.cursor:unrank()
-      s.api.order, s.must_look_back = nil, true
+      s.api.order, s.api.swept_rank, s.must_look_back = nil, nil, true
       return
    end
    settle(s, pass, have_left)

@@ -11,6 +11,7 @@ local M = {}
 
 local CLOCK_ERROR_MS = 60000
 local RISES_TO_TRUST = 3
+local USUAL_SIZE_MIN, USUAL_SIZE_STEP = 10, 5 -- of the pages of an API
 local TIES_OF_FULL_PAGE = 5 -- fewer say nothing about a parameter whose direction is unknown
 
 --- A record with a time in the future must not lift the floor above the present.
@@ -25,6 +26,27 @@ local function is_past(s)
    end
 end
 
+--- Whether the cursor is a time, and shows that no record can appear among those of a page.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+---@param now number
+---@return boolean
+function M.is_old(s, items, now)
+   for _, item in ipairs { items[1], items[#items] } do
+      local ms, error_ms = scale.time(item.place)
+      if not ms or not s.cursor:is_ripe(ms + error_ms, now) then return false end
+   end
+   return true
+end
+
+--- A list with the newest first is read whole until it is known whether its page is full.
+---@param s tidemill.PolledApi
+---@return boolean
+local function asks_for_newer(s)
+   local bound = s.api.bound
+   return s.o.parameter ~= nil and bound ~= "upper" and not (bound and s.api.first_page)
+end
+
 --- The newest records are always asked for again: others may yet get their value.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -35,7 +57,7 @@ function M.begin(s, pass)
       from = c:find(1, is_past(s))
    end
    pass.from, pass.is_whole, pass.request = from and from.rank, from == c.floor, {}
-   if from and s.o.parameter and api.bound ~= "upper" then
+   if from and asks_for_newer(s) then
       local is_done = api.is_inclusive and from.rank == scale.rank(from.place)
       pass.request.value = is_done and scale.step(from.place, 1) or from.place
    end
@@ -203,6 +225,10 @@ function M.forgotten(s, pass, items)
    end
 end
 
+---@param item tidemill.CursorItem
+---@return string key "" if the record has none
+local function key_of(item) return item.id:sub(1, -#item.salt - 2) end
+
 --- A record that moves while links are followed may shift another one to a page that was read.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -210,7 +236,7 @@ end
 local function notice_moves(s, pass, items)
    if not pass.is_whole or s.cursor.ceiling or not s.api.has_links then return end
    for _, item in ipairs(items) do
-      local key = item.id:sub(1, -#item.salt - 2)
+      local key = key_of(item)
       if key ~= "" and pass.request.page and (s.met[key] or item.rank) ~= item.rank then
          pass.is_shifted = true
       end
@@ -234,6 +260,18 @@ local function value_for_rest(s, pass, items)
    return (not sent or (border.rank < sent) == is_upper) and border.place or nil
 end
 
+--- Like value_for_rest, for a walk that takes no records.
+---@param s tidemill.PolledApi
+---@param values string[] of a page
+---@param sent string?
+---@return string? value nil if it is the page's last
+function M.value_after(s, values, sent)
+   local last = values[#values]
+   if s.api.is_inclusive or scale.is_id(s.o.cursor) or values[1] == last then return nil end
+   local value = scale.step(last, s.api.bound == "upper" and 1 or -1)
+   return value ~= sent and value or nil
+end
+
 --- Go on after a page that has only one value.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -250,14 +288,52 @@ local function value_after_tie(s, pass, page, last)
    return value
 end
 
+--- A record's id without its cursor, or else its version.
+---@param item tidemill.CursorItem
+---@return string
+local function name_of(item)
+   return key_of(item) ~= "" and digest.of(key_of(item)) or item.version
+end
+
+--- Remember a page that may be full. If its size is not a usual limit, only a new record can tell:
+--- it makes the page longer, or pushes the last record out.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[]
+local function note_cut(s, page, items)
+   local size, api = #items, s.api
+   if page.has_more or size == answers.asked_size(s.o.url)
+      or size >= USUAL_SIZE_MIN and size % USUAL_SIZE_STEP == 0 then
+      api.was_cut = true
+   elseif size > (api.first_page and api.first_page.size or 0) then
+      api.first_page = { size = size, last = name_of(items[size]) }
+   end
+end
+
+--- Find out whether the page that note_cut has remembered was full.
+---@param api table
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+local function check_first_page(api, pass, items)
+   local page = api.first_page
+   if api.has_links or api.order and api.bound ~= "lower" then api.first_page = nil end
+   if not api.first_page or pass.sent then return end
+   for _, item in ipairs(#items == page.size and items or {}) do
+      if name_of(item) == page.last then return end
+   end
+   api.was_cut, api.first_page = api.was_cut or #items == page.size or nil, nil
+end
+
 --- A list with the newest first, whose parameter selects newer records, needs links to be read.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
-local function check_reach(s, pass, page)
-   local was_cut = s.api.was_head_cut and not s.api.has_links
-   s.api.was_head_cut = nil
-   if not was_cut and (pass.has_met_known or not s:may_be_cut(page)) then return end
+---@param items tidemill.CursorItem[]
+local function check_reach(s, pass, page, items)
+   if not pass.has_met_known and s:may_be_cut(page) then note_cut(s, page, items) end
+   local was_cut = s.api.was_cut and not s.api.has_links
+   s.api.was_cut = nil
+   if not was_cut then return end
    s:doubt("missed_pages", "the newest records come first, and the API names no next page, so "
       .. "older ones are out of reach if the page is full; set next, ask for ascending order in "
       .. "the url, or use the parameter that selects older records")
@@ -281,7 +357,9 @@ end
 ---@return tidemill.PageRequest?
 local function next_by_value(s, pass, page, items)
    local api, c, last = s.api, s.cursor, items[#items]
-   if api.order == "falling" and api.bound == "lower" then return check_reach(s, pass, page) end
+   if api.order == "falling" and api.bound == "lower" then
+      return check_reach(s, pass, page, items)
+   end
    local value = value_for_rest(s, pass, items) or value_after_tie(s, pass, page, last)
    if value and api.order == "rising" and c.ceiling and c.ceiling.rank < last.rank then
       c:raise(c.ceiling)
@@ -308,10 +386,14 @@ end
 ---@return tidemill.PageRequest?
 function M.next(s, pass, page, items)
    notice_moves(s, pass, items)
+   check_first_page(s.api, pass, items)
    if not items[1] then return page.next end
    pass.last = items[#items].rank
-   if not s.api.order and items[2] and s:may_be_cut(page) then s.api.was_head_cut = true end
-   if s.api.order == "falling" and pass.from and pass.last <= pass.from then return nil end
+   if not s.api.order and items[2] and s:may_be_cut(page) then note_cut(s, page, items) end
+   local is_at_known = s.api.order == "falling" and pass.from and pass.last <= pass.from
+   if is_at_known and not (s.api.was_cut and s.api.bound == "lower" and not page.next) then
+      return nil
+   end
    if not goes_on_by_value(s, pass, page, items) then return page.next end
    return next_by_value(s, pass, page, items)
 end

@@ -7,20 +7,24 @@ local cursor = require "tidemill.connectors.lua.cursor"
 local digest = require "tidemill.connectors.lua.digest"
 local json_text = require "tidemill.connectors.lua.json_text"
 local mill = require("tidemill.connectors.lua.shipped").mill
+local rests = require "tidemill.connectors.poll_http.rests"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local scale = require "tidemill.connectors.poll_http.scale"
-local witnesses = require "tidemill.connectors.lua.witnesses"
+local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
 
 --- It is stored, so that a pass goes on after a failure. The ways of paging add their own fields.
----@class tidemill.PagePass: table
+---@class tidemill.PagePass: tidemill.CursorPass
 ---@field request tidemill.PageRequest the next one
 ---@field began_ms number
----@field from string? the rank after which it began
 ---@field is_whole boolean it began at the floor
 ---@field is_thorough boolean? it begins at the floor, and takes no short page for the last
 ---@field is_due boolean? it will settle records
+---@field is_sweep boolean? it reads the whole list (sweeps.lua)
+---@field is_patient boolean? it begins a backlog again, `overlap` after the first attempt
+---@field is_confirmed boolean? it reads the data of the position (reunion.lua)
+---@field is_heard boolean? a hearing has decided that (hearing.lua)
 ---@field pages integer
 ---@field [string] any
 
@@ -36,29 +40,28 @@ local M = {}
 ---@field gone table<tidemill.CursorEntry, true> entries whose records have left their page
 ---@field is_adopting boolean? the entries are from release 0.4.0
 ---@field has_key boolean? a record has had the field `key`
----@field has_read_all boolean? a thorough pass from the floor has ended
+---@field has_swept boolean? in this poll
 ---@field must_look_back boolean? the next pass is thorough
----@field reunion tidemill.Reunion? until the first thorough pass has ended
+---@field needs_hearing boolean? the server may have other data; this object must not go on
+---@field may_miss_known boolean? a pass without new records needs no hearing
 ---@field package new string[] records that are not given yet
 ---@field package new_bytes integer
 ---@field package given_ms number
 ---@field package given_text string? what the position said of the API and the floor
+---@field package given_witnesses string
 ---@field package has_advanced boolean? since the last position
 ---@field package has_caught_up boolean?
 ---@field package doubted_ms number?
 local Polled = {}
 Polled.__index = Polled
 
-local EMPTY_PAGES_MAX = answers.EMPTY_PAGES_MAX
-local SMALL_PAGES_MAX, SMALL_PAGES_OF_NEW_FEED = 3, 10
 local PAGE_SIZE_MIN = 10 -- no API limits its pages to less, if it is asked for more
 local ROUNDS_PER_CHECK = 30
 local GIVE_MS = 1000
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
-
---- How many rounds each source has begun. A failure does not reset that.
-local rounds = setmetatable({}, { __mode = "k" })
+local WITNESSES_MS = 60000 -- how often a position is stored only for its witnesses
+local BACKLOG = "more records are new than the position can remember, so it waits for overlap"
 
 -- --- the position ---
 
@@ -85,7 +88,8 @@ end
 ---@return boolean
 function M.fits(o, position)
    if not position or position.paging == o.paging then return true end
-   return not (position.page or position.pass or position.cursor and position.cursor.floor)
+   local has_place = position.api and (position.api.has_links or position.cursor.floor)
+   return not (position.page or position.pass or has_place)
 end
 
 ---@param o table
@@ -99,7 +103,8 @@ function M.open(o, net, position)
    end
    position = position or {}
    local s = setmetatable({
-      o = o, net = net, api = position.api or { largest = 0 }, pass = position.pass,
+      o = o, net = net, pass = position.pass,
+      api = position.api or { largest = 0, given = 0, is_counted = not position.seen },
       cursor = cursor.open(position.cursor, o.overlap, digest.of(o.url:match("%?.*") or "")),
       witnesses = position.witnesses or {}, number = position.number or 0,
       met = {}, gone = setmetatable({}, { __mode = "k" }), new = {}, new_bytes = 0,
@@ -108,9 +113,9 @@ function M.open(o, net, position)
    if position.seen then adopt(s, position) end
    if position.api and position.paging ~= o.paging then
       s.cursor:unrank()
-      s.api = { largest = 0 }
+      s.api = { largest = 0, given = #s.cursor.entries, is_list = s.api.is_list }
    end
-   s.given_text = position.api and s:summarize()
+   s.given_text, s.given_witnesses = position.api and s:summarize(), mill.json.encode(s.witnesses)
    return s
 end
 
@@ -125,28 +130,38 @@ function Polled:summarize()
    local is_settled = true
    for _, entry in ipairs(c.entries) do is_settled = is_settled and c:is_settled(entry) end
    return mill.json.encode { c.floor and c.floor.place or "", is_settled, self.pass ~= nil,
-      api.order or "", api.tip or "", api.stuck_at or "", api.is_list or false, api.head ~= nil }
+      api.order or "", api.tip or "", api.stuck_at or "", api.is_list or false, api.head ~= nil,
+      api.census and api.census.request or false, api.first_page ~= nil }
 end
 
---- Give the new records. The position may be far larger than a page, so pages are collected.
+--- The position may be far larger than a page, so pages are collected.
+---@package
+---@param is_needed boolean
+---@param now number
+---@return boolean
+function Polled:should_store(is_needed, now)
+   if self.needs_hearing or reunion.holds_back(self.pass, self.new_bytes) then return false end
+   local is_worthwhile = self.new[1] and self.new_bytes >= #self.cursor.entries * 2 * digest.SIZE
+   return is_needed or is_worthwhile or now - self.given_ms >= GIVE_MS
+end
+
+--- Give the new records, and the position.
 ---@param give function
 ---@param is_needed boolean
 function Polled:store(give, is_needed)
    local now = self.net.now()
-   local is_worthwhile = self.new_bytes >= #self.cursor.entries * 2 * digest.SIZE
-   if not (is_needed or is_worthwhile and self.new[1] or now - self.given_ms >= GIVE_MS) then
-      return
-   end
-   local text = self:summarize()
+   if not self:should_store(is_needed, now) then return end
+   local text, witnesses = self:summarize(), mill.json.encode(self.witnesses)
    local has_changed = self.new[1] or text ~= self.given_text or self.pass and self.has_advanced
-   if not has_changed then return end
+   local is_stale = witnesses ~= self.given_witnesses and now - self.given_ms >= WITNESSES_MS
+   if not (has_changed or is_stale) then return end
    self.number = self.number + 1
    give(self.new, {
       number = self.number, paging = self.o.paging, cursor = self.cursor:save(), api = self.api,
       pass = self.pass, witnesses = self.witnesses, server = M.server_of(self.o),
    })
    self.new, self.new_bytes, self.given_ms, self.given_text = {}, 0, now, text
-   self.has_advanced = false
+   self.has_advanced, self.given_witnesses = false, witnesses
 end
 
 -- --- for the ways of paging ---
@@ -154,8 +169,9 @@ end
 --- Say that records may be missed. For a while, `why` says so too.
 ---@param name string of the count
 ---@param text string
-function Polled:doubt(name, text)
-   self.net.warn(name, text)
+---@param count integer?
+function Polled:doubt(name, text, count)
+   self.net.warn(name, text, count)
    self.net.notice(text)
    self.doubted_ms = self.net.now()
 end
@@ -175,7 +191,6 @@ function Polled:may_be_cut(page)
    return not page.next and (page.has_more or not can_link and self:may_be_full(page))
 end
 
----@package
 ---@return integer size below which a page is not full
 function Polled:least_size() return math.min(answers.asked_size(self.o.url) or 0, PAGE_SIZE_MIN) end
 
@@ -191,22 +206,90 @@ function Polled:values_of(page)
    return values
 end
 
+--- The next request of a walk that takes no records.
+---@param page tidemill.PageAnswer
+---@param request tidemill.PageRequest that got the page
+---@return tidemill.PageRequest?
+function Polled:request_after(page, request)
+   if page.has_more == false then return nil end
+   local has_value = self.o.cursor and self.o.parameter and page.records[1]
+   if page.next or not has_value or self.api.has_links then return page.next end
+   local values = self:values_of(page)
+   local value = self:is_by_value() and by_value.value_after(self, values, request.value)
+      or values[#values]
+   return value ~= request.value and self.api.bound ~= "lower" and { value = value } or nil
+end
+
+--- Whether the list has always named a next page. Such a feed only grows at its end.
+---@return boolean
+function Polled:is_feed()
+   local api = self.api
+   return api.order ~= "falling" and (api.is_feed or api.has_links and not api.has_end) or false
+end
+
 -- --- a pass ---
 
----@return table way
-function Polled:way() return self.o.cursor and not self.api.is_opaque and by_value or by_page end
+---@return boolean
+function Polled:is_by_value() return self.o.cursor ~= nil and not self.api.is_opaque end
 
+---@return table way
+function Polled:way() return self:is_by_value() and by_value or by_page end
+
+--- Begin a pass. If it replaces another one, it inherits what that has found out.
 ---@param is_thorough boolean?
-function Polled:begin(is_thorough)
-   local c, now = self.cursor, self.net.now()
+---@param is_sweep boolean?
+function Polled:begin(is_thorough, is_sweep)
+   local c, now, last = self.cursor, self.net.now(), self.pass or {}
    local is_due = c:is_due(now)
    self.pass = {
       request = {}, is_whole = false, began_ms = now, pages = 0, empty = 0, small = 0,
       is_due = is_due, is_first = not c.entries[1] and not c.floor,
-      is_thorough = is_thorough or is_due or self.must_look_back,
+      is_thorough = is_thorough or is_due or self.must_look_back, is_sweep = is_sweep,
+      is_confirmed = last.is_confirmed, is_heard = last.is_heard, is_patient = last.is_patient,
+      has_met_new = last.has_met_new,
    }
    self.met, self.must_look_back = {}, false
    self:way().begin(self, self.pass)
+   reunion.begin(self, self.pass)
+end
+
+--- A hearing has let the source go on.
+function Polled:trust()
+   if not self.pass then self:begin(true) end
+   self.pass.is_confirmed, self.pass.is_heard, self.given_text = true, true, nil
+end
+
+--- A record may yet appear among those of a backlog that the position must forget. `overlap` after
+--- the pass began, all that were on their way then have appeared. So the pass begins again then.
+---@package
+---@param items tidemill.CursorItem[] matched
+---@return boolean is_postponed
+function Polled:postpone(items)
+   local pass, c = assert(self.pass), self.cursor
+   if self.has_caught_up or pass.is_patient or c.overlap == 0 or not items[1] then return false end
+   local can_begin_again = (c.entries[1] or items[1].place) and not c.ceiling
+      or self.api.order == "rising"
+   if not can_begin_again or not c:would_overflow(items) then return false end
+   if self:is_by_value() and by_value.is_old(self, items, pass.began_ms) then return false end
+   c:finish()
+   self:begin(true, pass.is_sweep)
+   self.pass.is_patient, self.pass.is_first = true, pass.is_first
+   self.pass.began_ms = math.max(self.pass.began_ms, pass.began_ms + c.overlap)
+   return true
+end
+
+--- Wait for the beginning of a pass that was postponed.
+---@package
+---@param give function
+function Polled:await(give)
+   local pass, net = assert(self.pass), self.net
+   local ms = math.min(pass.began_ms - net.now(), self.cursor.overlap)
+   if ms <= 0 or pass.pages > 0 then return end
+   self:store(give, true)
+   net.notice(BACKLOG)
+   net.pause(ms)
+   net.notice(nil)
+   pass.began_ms = net.now()
 end
 
 --- The values have turned out to be names, not numbers.
@@ -254,73 +337,12 @@ function Polled:check_circle(request)
    end
 end
 
---- Whether to rest after an empty page that names a next one.
----@package
----@param may_rest boolean
----@return boolean
-function Polled:rests_when_empty(may_rest)
-   local api = self.api
-   if may_rest and api.is_feed and not api.has_end then return true end
-   if self.pass.empty < EMPTY_PAGES_MAX then return false end
-   api.is_feed, api.has_end = true, nil
-   self.net.warn("empty_pages", ("it rests after %d empty pages, although the API names a next "
-      .. "one"):format(EMPTY_PAGES_MAX))
-   return true
-end
-
---- Count the empty and the small pages in a row.
----@package
----@param count integer of a page's records
----@param news integer
----@return boolean is_small
-function Polled:count_page(count, news)
-   local pass, api = assert(self.pass), self.api
-   local is_small = 2 * count < api.largest or count < self:least_size()
-   if not is_small and pass.small > 0 and not api.has_end then api.has_holes = true end
-   pass.empty = count == 0 and pass.empty + 1 or 0
-   pass.small = is_small and pass.small + math.min(news, 1) or 0
-   return is_small
-end
-
---- Whether to rest after a page with records, in an API whose small pages have been its last.
----@package
----@param page tidemill.PageAnswer
----@param is_small boolean
----@param news integer
----@return boolean
-function Polled:rests_after(page, is_small, news)
-   local pass, api = assert(self.pass), self.api
-   if page.next and api.has_end then return false end
-   if page.next and not api.is_feed then
-      api.is_feed = pass.small >= SMALL_PAGES_OF_NEW_FEED
-      return api.is_feed
-   end
-   if pass.is_thorough then return pass.small >= SMALL_PAGES_MAX end
-   return is_small or news == 0 and #page.records < api.largest and not page.next
-end
-
---- Whether the source has caught up, although there is a next page to ask for. A busy API has a few
---- new records for each request, and a feed always names a next page.
----@package
----@param page tidemill.PageAnswer
----@param news integer
----@return boolean
-function Polled:is_at_end(page, news)
-   if page.has_more == false then return true end
-   local order, is_small = self.api.order, self:count_page(#page.records, news)
-   local may_rest = not self.net.once and not self.pass.is_seeking and order ~= "falling"
-   may_rest = may_rest and not page.has_more
-   if not page.records[1] then return self:rests_when_empty(may_rest) end
-   return may_rest and not self.api.has_holes and order ~= "mixed"
-      and self:rests_after(page, is_small, news)
-end
-
 --- Take the records of a page that was matched.
 ---@package
 ---@param items tidemill.CursorItem[]
 ---@return integer news
 function Polled:take(items)
-   local pass, c, now, new = assert(self.pass), self.cursor, self.net.now(), {}
+   local pass, c, now, news = assert(self.pass), self.cursor, self.net.now(), 0
    if #items > cursor.ENTRIES_MAX and not items[1].place then
       self.net.fail(("the last page has more than %d records; ask for smaller pages")
          :format(cursor.ENTRIES_MAX))
@@ -329,30 +351,17 @@ function Polled:take(items)
    for i, item in ipairs(items) do
       if item.entry and not item.entry.is_met then pass.has_met_known = true end
       if not is_forgotten(i) and c:take(item, now) then
-         new[#new + 1], self.new[#self.new + 1] = item, item.text
+         news, self.new[#self.new + 1] = news + 1, item.text
          self.new_bytes = self.new_bytes + #item.text
       end
    end
    assert(c:shed(items))
-   self:note_witnesses(self.witnesses[1] and new or items)
-   pass.has_met_new = pass.has_met_new or new[1] ~= nil
-   return #new
-end
-
---- Keep the newest records as witnesses.
----@package
----@param items tidemill.CursorItem[]
-function Polled:note_witnesses(items)
-   if self.api.order == "falling" then
-      if self.pass.has_met_new then return end
-      items = { unpack(items, 1, math.min(#items, witnesses.COUNT)) }
+   pass.has_met_new, self.api.given = pass.has_met_new or news > 0, self.api.given + news
+   reunion.note(self, items)
+   if pass.has_met_new and (self.api.order ~= "falling" or pass.is_first) then
+      reunion.keep(self, pass)
    end
-   local own = { id = true, [self.o.cursor or ""] = true, [self.o.key or ""] = true }
-   witnesses.note(self.witnesses, items, own, reunion.name_of)
-   for back = 0, math.min(#items, witnesses.COUNT) - 1 do
-      self.witnesses[#self.witnesses - back].key =
-         reunion.key_of(items[#items - back].text, self.o.key)
-   end
+   return news
 end
 
 --- An answer that has always been one object is a status page. It counts also if it is the same.
@@ -388,37 +397,19 @@ function Polled:fetch()
    local items = way.items(self, page, pass.request)
    if not items then return self:make_opaque() end
    local warning
-   items, warning = self.cursor:examine(items, pass.from, function()
+   items, warning = self.cursor:examine(items, pass, function()
       net.pause(cursor.LOOK_MS)
       page = answers.ask(o, net, pass.request)
       return assert(way.items(self, page, pass.request), "the cursor has changed its form")
    end)
    if warning then net.warn("restless_fields", warning) end
-   if self.reunion then self.reunion:see(items, pass.request) end
+   self.needs_hearing = reunion.see(self, pass, items)
+   if self.needs_hearing then return nil end
    self.api.largest = math.max(self.api.largest, #items)
    local verdict = way.check(self, pass, page, items)
    if verdict == "opaque" then self:make_opaque() end
    if verdict == "anew" then self:begin(true) end
-   if verdict == "take" then return page, items end
-end
-
---- A feed names a next page after its last record. The `tip` is the last of those that was empty.
----@package
----@param request tidemill.PageRequest?
----@param page tidemill.PageAnswer
----@param news integer
----@return tidemill.PageRequest? request nil if the pass ends
-function Polled:choose(request, page, news)
-   local pass, api, is_empty = assert(self.pass), self.api, not page.records[1]
-   if news > 0 then api.tip = nil end
-   if not request then return nil end
-   if is_empty and api.tip and not pass.is_at_tip then
-      pass.is_at_tip = true
-      return api.tip
-   end
-   if not self:is_at_end(page, news) then return request end
-   if is_empty then api.tip = request end
-   return nil
+   if verdict == "take" and not self:postpone(items) then return page, items end
 end
 
 --- Read one page.
@@ -436,7 +427,7 @@ function Polled:step()
    pass.pages, self.has_advanced = pass.pages + 1, true
    local request = self:way().next(self, pass, page, items)
    self:check_circle(request)
-   request = self:choose(request, page, news)
+   request = rests.choose(self, request, page, news)
    if request then
       pass.request = request
       return
@@ -448,9 +439,11 @@ end
 ---@package
 function Polled:finish()
    local pass, c = assert(self.pass), self.cursor
+   self.needs_hearing = reunion.is_waiting(pass) and (pass.has_met_new or not self.may_miss_known)
+   if self.needs_hearing then return end
+   reunion.keep(self, pass)
    self:way().finish(self, pass)
    self.pass, self.is_adopting = nil, false
-   if pass.is_thorough and pass.is_whole then self.has_read_all = true end
    if c:finish() or c.overlap == 0 then return end
    local forgotten_ms = self.o.cursor and c.floor and scale.time(c.floor.place or "")
    if self.has_caught_up or forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms) then
@@ -463,7 +456,8 @@ end
 ---@package
 ---@param give function
 function Polled:run(give)
-   while self.pass do
+   while self.pass and not self.needs_hearing do
+      self:await(give)
       local ok, failure = pcall(self.step, self)
       if self.pass and self.has_advanced then self.net.pause(0) end
       self:store(give, not ok or not self.pass)
@@ -471,17 +465,24 @@ function Polled:run(give)
    end
 end
 
---- Read until the source has caught up.
+--- Read until the source has caught up, or needs a hearing.
 ---@param give function
-function Polled:catch_up(give)
-   self:run(give)
-   rounds[self.net] = (rounds[self.net] or 0) + 1
-   self:begin(rounds[self.net] % ROUNDS_PER_CHECK == 1)
-   self:run(give)
-   if self.must_look_back then
-      self:begin()
+---@param round integer from 1 at each start
+function Polled:catch_up(give, round)
+   local function read(...)
+      if self.needs_hearing then return end
+      self:begin(...)
       self:run(give)
    end
+   local is_fresh = self.pass and self.pass.is_heard and self.pass.pages == 0
+   self.has_swept = false
+   self:run(give)
+   if not is_fresh then read(round % ROUNDS_PER_CHECK == 1) end
+   if self.must_look_back then read() end
+   if sweeps.is_due(self, round == 1) then read(true, true) end
+   if self.needs_hearing then return end
+   sweeps.take_census(self, round)
+   self:store(give, true)
    self.has_caught_up = true
    if self.net.now() - (self.doubted_ms or 0) >= DOUBT_MS then self.net.notice(nil) end
 end

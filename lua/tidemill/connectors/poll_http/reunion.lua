@@ -1,87 +1,158 @@
---- Whether the first pass after a start meets the records that the position remembers. At the same
---- address, records that have changed or gone are no proof of other data, so this is only a doubt.
+--- Whether a pass meets the records that the position remembers. Until it has, its new records are
+--- held back: the server may have other data now. A pass that does not meet them asks for a hearing
+--- (hearing.lua). A pass that does takes its newest records as witnesses.
 local digest = require "tidemill.connectors.lua.digest"
 local json_text = require "tidemill.connectors.lua.json_text"
 local witnesses = require "tidemill.connectors.lua.witnesses"
 
 local M = {}
 
----@class tidemill.Reunion
----@field key string? the field that names a record
----@field versions table<string, true> of the remembered records
----@field names table<string, true> of the same records
----@field has_met_name boolean?
----@field witnesses tidemill.Witness[]
----@field texts table<integer, string> by the index of their witness
----@field request tidemill.PageRequest? of the last page that had a witness
----@field is_proven boolean?
-local Reunion = {}
-Reunion.__index = Reunion
+local HELD_PAGES_MAX, HELD_BYTES_MAX = 100, 16 * 1024 * 1024
+local NONE = {}
 
 --- By what a record is found again.
----@param item tidemill.CursorItem
+---@param item tidemill.CursorItem|tidemill.CursorEntry
 ---@return string?
-function M.name_of(item) return item.id and item.digest or item.version end
+function M.name_of(item) return item.digest ~= digest.UNKNOWN and item.digest or item.version end
 
 --- By what a record is found after its cursor has changed.
----@param text string
----@param key string?
+---@param o table
+---@param item tidemill.CursorItem
 ---@return string?
-function M.key_of(text, key)
-   local value = json_text.field(text, key or "id")
+local function key_of(o, item)
+   local value = json_text.field(item.text, o.key or "id")
    return value and digest.of(value)
 end
 
----@param s tidemill.PolledApi as it was stored
----@return tidemill.Reunion
-function M.new(s)
-   local versions, names = {}, {}
-   for _, entry in ipairs(s.cursor.entries) do
-      versions[entry.version], names[entry.digest] = true, true
-   end
-   for _, known in ipairs(s.api.head or {}) do versions[known[2]] = true end
-   return setmetatable({
-      key = s.o.key, versions = versions, names = names, texts = {},
-      witnesses = { unpack(s.witnesses) },
-   }, Reunion)
+---@param o table
+---@param item tidemill.CursorItem
+---@return tidemill.Witness
+function M.witness_of(o, item)
+   local own = { id = true, [o.cursor or ""] = true, [o.key or ""] = true }
+   local witness = witnesses.make(item.text, M.name_of(item), own)
+   witness.key, witness.value = key_of(o, item), o.cursor and item.salt or item.changed_at
+   return witness
 end
 
---- Note the records of a page.
+--- Whether a record only has the cursor value of a witness. It has no name to tell more.
+---@param s tidemill.PolledApi
+---@param witness tidemill.Witness
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_guess(s, witness, item)
+   if not (item.id or ""):find("^ ") then return false end
+   return (witnesses.compare(witness, item.text, s.api.fickle or NONE) or "same") ~= "same"
+end
+
+--- Find the records of the witnesses on a page.
+---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] matched
----@param request tidemill.PageRequest
-function Reunion:see(items, request)
+---@param found table<integer, tidemill.CursorItem> gets them, by the index of their witness
+---@param guesses table<integer, tidemill.CursorItem> gets those that only have its cursor value
+function M.find(s, items, found, guesses)
+   local may_move = s.o.cursor and s.o.cursor ~= (s.o.key or "id")
    for _, item in ipairs(items) do
-      if self.is_proven then return end
-      self.is_proven = self.versions[item.version]
-      self.has_met_name = self.has_met_name or self.names[M.name_of(item)]
-      local key = M.key_of(item.text, self.key)
-      for i, witness in ipairs(self.witnesses) do
-         local is_in_place = witness.place == M.name_of(item)
-         if is_in_place or key and witness.key == key then
-            self.texts[i], self.request = item.text, request
-            local is_as_old = witnesses.is_as_old(witness, item.text)
-            self.is_proven = self.is_proven or is_as_old or is_as_old == nil and not is_in_place
+      local place, key = M.name_of(item), may_move and key_of(s.o, item)
+      for i, witness in ipairs(s.witnesses) do
+         if witness.place == place and is_guess(s, witness, item) then
+            guesses[i] = item
+         elseif witness.place == place or key and witness.key == key and not found[i] then
+            found[i] = item
          end
       end
    end
 end
 
---- After a pass from the floor. A witness may be below the floor, or leave its page before the
---- second look: then nothing is known.
----@param look fun(request: tidemill.PageRequest): tidemill.CursorItem[] reads a page again
----@param pause fun() as for witnesses.hear
----@return boolean may_be_other_data
-function Reunion:is_in_doubt(look, pause)
-   if self.is_proven then return false end
-   local counts = witnesses.hear(self.witnesses, function() return self.texts end, function()
-      pause()
-      self.texts = {}
-      self:see(look(self.request), self.request)
-   end)
-   if self.is_proven or not next(self.texts) and (self.has_met_name or self.request) then
-      return false
+--- A list of one page, whose records have no key, is read whole whatever it has.
+---@param s tidemill.PolledApi
+---@return boolean
+function M.can_skip(s)
+   local has_place = s.o.cursor or s.o.key or s.api.has_links
+   return has_place and s.api.is_list and s.witnesses[1] ~= nil or false
+end
+
+--- A pass that begins after the last record cannot meet one, so it is not held back.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+function M.begin(s, pass)
+   pass.is_confirmed = pass.is_confirmed or not M.can_skip(s)
+   if pass.is_confirmed or pass.is_at_tip then return end
+   for _, entry in ipairs(s.cursor.entries) do
+      if entry.rank > (pass.from or "") then pass.expects_known = true end
    end
-   return counts.changed + counts.other + counts.gone == #self.witnesses
+end
+
+--- Compare a page with what the position remembers. A witness may differ only in fields that a
+--- hearing has seen change.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[] matched
+---@return boolean needs_hearing
+function M.see(s, pass, items)
+   if pass.is_heard or not M.can_skip(s) then return false end
+   local found = {}
+   M.find(s, items, found, {})
+   for i, item in pairs(found) do
+      local finding = witnesses.compare(s.witnesses[i], item.text, s.api.fickle or NONE)
+      if finding == "changed" or finding == "other" then return true end
+      pass.is_confirmed = true
+   end
+   for _, item in ipairs(items) do
+      if item.entry and item.entry.version == item.version then pass.is_confirmed = true end
+   end
+   return false
+end
+
+--- Whether a pass should have met known records by its end, and has not so far.
+---@param pass tidemill.PagePass
+---@return boolean
+function M.is_waiting(pass) return pass.expects_known == true and not pass.is_confirmed end
+
+---@param pass tidemill.PagePass?
+---@param bytes integer of the new records
+---@return boolean
+function M.holds_back(pass, bytes)
+   return pass ~= nil and M.is_waiting(pass) and pass.pages < HELD_PAGES_MAX
+      and bytes < HELD_BYTES_MAX
+end
+
+--- If the newest come first, they are on the first pages. A pass that was resumed has missed them.
+---@param s tidemill.PolledApi
+---@param newest tidemill.CursorItem[]
+---@param items tidemill.CursorItem[]
+local function note_head(s, newest, items)
+   local pages = s.pass.pages
+   if pages ~= (s.met.head_pages or 0) then return end
+   for i = 1, math.min(#items, 2 * witnesses.COUNT - #newest) do
+      table.insert(newest, 1, items[i])
+   end
+   s.met.head_pages = pages + 1
+end
+
+--- Note the newest records of a pass so far. The very first records become the old witnesses.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] of a page
+function M.note(s, items)
+   local newest, count = s.met.newest or {}, witnesses.COUNT
+   s.met.newest = newest
+   if s.api.order == "falling" then return note_head(s, newest, items) end
+   for i, item in ipairs(items) do
+      if not s.witnesses[count] and s.pass.is_confirmed then
+         witnesses.add(s.witnesses, M.witness_of(s.o, item))
+      elseif i > #items - count then
+         newest[#newest + 1] = item
+         if newest[count + 1] then table.remove(newest, 1) end
+      end
+   end
+end
+
+--- Make the noted records witnesses, if the pass is known to read the same data.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+function M.keep(s, pass)
+   for _, item in ipairs(pass.is_confirmed and s.met.newest or NONE) do
+      witnesses.add(s.witnesses, M.witness_of(s.o, item), s.api.order == "falling")
+   end
 end
 
 return M

@@ -1,24 +1,35 @@
 --- job:poll_http.
 local answers = require "tidemill.connectors.poll_http.answers"
-local cursor = require "tidemill.connectors.lua.cursor"
 local editions = require "tidemill.api.editions"
+local hearing = require "tidemill.connectors.poll_http.hearing"
 local http = require "tidemill.api.http"
 local passes = require "tidemill.connectors.poll_http.passes"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local shipped = require "tidemill.connectors.lua.shipped"
-local witnesses = require "tidemill.connectors.lua.witnesses"
 
 local mill = shipped.mill
 
 local PAGING_DIGITS = 14
-local WITNESS_PAGES_MAX = 10
+local ROUNDS_BETWEEN_HEARINGS = 10 -- of a list whose last records are gone
 local STATUS_PAGES_MAX = 1000
 
-local has_looked = setmetatable({}, { __mode = "k" }) -- by `net`
-local reunions = setmetatable({}, { __mode = "k" }) -- by `net`; false once it is over
+--- What a source knows since its start. Unlike `net.state`, it outlives a failure.
+---@class tidemill.PollMemory
+---@field round integer how many polls have ended
+---@field polled tidemill.PolledApi? it may hold records back
+---@field hearing tidemill.Hearing? it is due, runs, or has not been concluded
+---@field next_hearing integer? the round from which a pass without new records may ask for one
+---@field has_begun boolean? `read` has been called
+---@field was_cut_off boolean? the server could not be reached, and may have been replaced
 
-local OTHER_DATA = "the last records that it has read have all changed, or are gone. If the server "
-   .. "has other data now, records are skipped; read it from the start with --reread poll_http"
+local memories = setmetatable({}, { __mode = "k" })
+
+---@param net table
+---@return tidemill.PollMemory
+local function memory_of(net)
+   memories[net] = memories[net] or { round = 0 }
+   return memories[net]
+end
 
 ---@param o table
 local function check_paging(o)
@@ -64,28 +75,23 @@ local function read_status(o, net, give)
    net.fail(("with repeats, an answer can have at most %d pages"):format(STATUS_PAGES_MAX))
 end
 
---- A list of one page, whose records have no names, is read whole whatever it has.
----@param s tidemill.PolledApi
----@return tidemill.Reunion|false
-local function begin_reunion(s)
-   local may_skip = s.o.cursor or s.o.key or s.api.has_links
-   if not (may_skip and s.api.is_list and s.witnesses[1]) or s.pass then return false end
-   return reunion.new(s)
-end
-
----@param s tidemill.PolledApi
-local function end_reunion(s)
-   local met = assert(s.reunion)
-   s.reunion, reunions[s.net] = nil, false
-   local function look(request)
-      local ok, page = pcall(answers.ask, s.o, s.net, request)
-      local items = ok and s:way().items(s, page, request) or {}
-      s.cursor:match(items)
-      return items
+--- The source as the last call has left it, unless the engine has chosen another position.
+---@param o table
+---@param position table?
+---@param net table
+---@return tidemill.PolledApi
+local function resume(o, position, net)
+   local memory = memory_of(net)
+   local s, heard = net.state.polled or memory.polled, memory.hearing
+   if not s or heard or s.number ~= (position and position.number or 0) then
+      s = passes.open(o, net, position)
    end
-   if met:is_in_doubt(look, function() s.net.pause(cursor.LOOK_MS) end) then
-      s:doubt("changed_last_rows", OTHER_DATA)
-   end
+   if heard and heard.testimony and position then hearing.conclude(s, heard, memory.round == 0) end
+   if heard then s:trust() end
+   s.o, s.may_miss_known = o, memory.round < (memory.next_hearing or 0)
+   net.state.polled, memory.polled, memory.hearing = s, nil, nil
+   memory.has_begun, memory.was_cut_off = true, false
+   return s
 end
 
 ---@param o table
@@ -93,86 +99,51 @@ end
 ---@param net table
 ---@param give function
 local function read(o, position, net, give)
-   local s = net.state.polled
    if o.repeats then
       read_status(o, net, give)
-   else
-      if not s or s.number ~= (position and position.number or 0) then
-         s = passes.open(o, net, position)
-      end
-      if reunions[net] == nil then reunions[net] = begin_reunion(s) end
-      net.state.polled, s.reunion = s, reunions[net] or nil
-      s:catch_up(give)
-      if s.reunion and s.has_read_all then end_reunion(s) end
+      return net.sleep(o.every)
    end
+   local memory, s = memory_of(net), resume(o, position, net)
+   local ok, failure = pcall(s.catch_up, s, give, memory.round + 1)
+   if not ok then
+      memory.polled = reunion.holds_back(s.pass, 0) and not s.needs_hearing and s or nil
+      memory.was_cut_off = not answers.is_from_server(tostring(failure))
+      error(failure, 0)
+   end
+   if s.needs_hearing then
+      net.state.polled, memory.hearing = nil, { is_urgent = true }
+      memory.next_hearing = memory.round + ROUNDS_BETWEEN_HEARINGS
+      return net.pause(0) -- `recognize` comes next
+   end
+   memory.round = memory.round + 1
    net.sleep(o.every)
 end
 
----@param list tidemill.Witness[]
----@param items tidemill.CursorItem[]
----@param texts table<integer, string> gets those of the witnesses
-local function note_witnesses(list, items, texts)
-   for _, item in ipairs(items) do
-      for i, witness in ipairs(list) do
-         if witness.place == reunion.name_of(item) then texts[i] = item.text end
-      end
-   end
-end
-
---- The records of the witnesses, from the pages on which they were last.
----@param o table
----@param net table
----@param position table
----@return table<integer, string> texts
----@return boolean is_complete
-local function find_witnesses(o, net, position)
-   local s, texts = passes.open(o, net, position), {}
-   s.cursor:finish()
-   s:begin(true)
-   local request = s.pass.request
-   for _ = 1, WITNESS_PAGES_MAX do
-      local page = answers.try(o, net, request)
-      local items = page and s:way().items(s, page, request) or {}
-      s.cursor:match(items)
-      note_witnesses(position.witnesses, items, texts)
-      request = page and (page.next or o.cursor and o.parameter and items[1]
-         and { value = s:values_of(page)[#items] })
-      if next(texts) or not request then return texts, true end
-   end
-   return texts, false
-end
-
---- At the same address, only a time of creation can show other data. One attempt is made, so that
---- an API that often fails does not get these requests after each failure.
----@param net table
----@param witness tidemill.Witness
+--- A pass through a list with the newest first meets all witnesses, so it needs no hearing before
+--- it. A pass that was interrupted will not meet them again.
+---@param s tidemill.PolledApi
+---@param memory tidemill.PollMemory
 ---@return boolean
-local function is_worth_a_look(net, witness)
-   local is_first = not has_looked[net]
-   has_looked[net] = true
-   return is_first and witness.creation ~= nil
+local function is_hearing_due(s, memory)
+   if not reunion.can_skip(s) or memory.has_begun and not memory.was_cut_off then return false end
+   if s.pass then return not reunion.is_waiting(s.pass) end
+   return not memory.has_begun and (s.api.order ~= "falling" or s:is_by_value())
 end
 
 ---@param o table
 ---@param position table
 ---@param net table
----@return boolean? is_same
+---@return boolean|"suspect"|nil is_same
 ---@return string? why
 local function recognize(o, position, net)
-   local last = position.witnesses and position.witnesses[#position.witnesses]
-   if net.state.polled or o.repeats or not last or not passes.fits(o, position) then return nil end
+   if net.state.polled or o.repeats or not passes.fits(o, position) then return nil end
+   local memory, s = memory_of(net), passes.open(o, net, position)
+   if not (s.witnesses[1] and s.api.is_list) then return nil end
    local is_same_server = position.server == passes.server_of(o)
-   if is_same_server and not is_worth_a_look(net, last) or not position.api.is_list then
-      return nil
-   end
-   local texts, is_complete
-   local counts = witnesses.hear(position.witnesses, function()
-      texts, is_complete = find_witnesses(o, net, position)
-      return texts
-   end, function() net.pause(cursor.LOOK_MS) end)
-   local is_same, why = witnesses.judge(counts, is_same_server or not is_complete)
-   if is_same == false then has_looked[net] = nil end -- a refusal must hold at the next attempt
-   return is_same, why
+   if not memory.hearing and is_same_server and not is_hearing_due(s, memory) then return nil end
+   local last = memory.hearing or {}
+   memory.hearing = last.testimony and { is_urgent = last.is_urgent } or last
+   return hearing.hold(s, memory.hearing, is_same_server)
 end
 
 return shipped.source("poll_http",

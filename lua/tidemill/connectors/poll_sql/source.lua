@@ -287,13 +287,14 @@ local function read(o, position, net, give)
    local at, state = position or { count = 0 }, net.state
    open_cursor(o, at, net)
    forms.check(o, at, position == nil, net)
-   identity.update(o, at, net)
+   local has_new_witnesses = identity.update(o, at, net)
    local function store(rows)
       at.cursor = state.cursor:save()
       state.stored = mill.json.encode(at.cursor)
       give(rows, at)
       if o.file then reading.warn_of_bytes(net, rows) end
    end
+   if has_new_witnesses then store({}) end
    if at.top and at.top_ms > net.now() then at.top, at.top_ms = nil, nil end -- a clock set back
    check_nulls(o, net)
    repeat

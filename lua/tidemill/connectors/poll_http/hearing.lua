@@ -1,0 +1,287 @@
+--- Looks for the records of the witnesses (connectors/lua/witnesses.lua), and decides whether the
+--- server has the data of the position. A hearing takes no records, and goes on after a failure.
+local answers = require "tidemill.connectors.poll_http.answers"
+local cursor = require "tidemill.connectors.lua.cursor"
+local reunion = require "tidemill.connectors.poll_http.reunion"
+local scale = require "tidemill.connectors.poll_http.scale"
+local witnesses = require "tidemill.connectors.lua.witnesses"
+
+local M = {}
+
+---@class tidemill.WitnessSearch
+---@field found table<integer, tidemill.CursorItem> by the index of their witness
+---@field guesses table<integer, tidemill.CursorItem> as for reunion.find
+---@field request tidemill.PageRequest? the next one
+---@field pages integer of this walk
+---@field empty integer pages in a row
+---@field has_later boolean? a cursor has had a higher value than the position
+---@field has_seen_end boolean? the cursor has led to the place of the newest witnesses
+---@field is_from_head boolean? else it walks through the last pages that were read
+---@field head tidemill.CursorItem[]? the first page that has records
+---@field is_paged boolean? the list has more than that page
+---@field top string the highest rank of the position
+---@field strangers integer unknown records that the position would pass over
+---@field is_cut boolean? it has given up before the end of the list
+
+---@class tidemill.Hearing
+---@field is_urgent boolean? a pass has asked for it
+---@field first tidemill.WitnessSearch?
+---@field second tidemill.WitnessSearch?
+---@field testimony tidemill.Testimony? once it is over
+---@field is_same boolean|"suspect"|nil
+
+local LAST_PAGES_MAX, PAGES_MAX = 10, 100
+local ALL_PAGES_MAX = 10000 -- of a list that is short, or that a pass has just read whole
+local COUNT = witnesses.COUNT
+
+local OTHER_DATA = "the last records that it has read have all changed, or are gone. If the server "
+   .. "has other data now, records are skipped; read it from the start with --reread poll_http"
+
+-- --- the search ---
+
+--- Only a cursor that can be compared gives a rank before a record is taken.
+---@param search tidemill.WitnessSearch
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_passed(search, item)
+   return item.rank ~= nil and item.rank <= search.top
+end
+
+--- The cursor value that gets the newest witnesses.
+---@param s tidemill.PolledApi
+---@return string?
+local function value_for_newest(s)
+   local list, is_upper = s.witnesses, s.api.bound == "upper"
+   local value = list[is_upper and #list or math.max(#list - COUNT + 1, 1)].value
+   if not (s.o.parameter and value and (is_upper or s.api.order == "rising")) then return nil end
+   return scale.step(value, is_upper and 1 or -1)
+end
+
+--- The request that begins shortly before the newest witnesses.
+---@param s tidemill.PolledApi
+---@return tidemill.PageRequest?
+local function request_for_newest(s)
+   if s:is_by_value() then
+      local value = value_for_newest(s)
+      return value and { value = value }
+   end
+   local mark = s.api.order ~= "falling" and s.cursor:find(COUNT + s.api.largest)
+   return mark and s:way().request_for(s, mark.place) or nil
+end
+
+--- Whether the search has all witnesses that are near the place where new records appear.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@return boolean
+local function has_newest(s, search)
+   local first = s.api.order == "falling" and 1 or math.max(#s.witnesses - COUNT + 1, 1)
+   for i = first, #s.witnesses do
+      if not search.found[i] then return false end
+   end
+   return true
+end
+
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@param items tidemill.CursorItem[] of a page
+local function note_items(s, search, items)
+   s.cursor:match(items)
+   reunion.find(s, items, search.found, search.guesses)
+   for _, item in ipairs(items) do
+      if not item.entry and is_passed(search, item) then search.strangers = search.strangers + 1 end
+      if item.rank and not is_passed(search, item) then search.has_later = true end
+   end
+   search.empty = items[1] and 0 or search.empty + 1
+   if search.is_from_head and not search.head and items[1] then
+      search.head, search.is_paged = items, search.request ~= nil
+   end
+end
+
+--- Whether a cursor cannot get what may follow a page.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function hides_rest(s, page, items)
+   if not (s:is_by_value() and items[1] and s:may_be_cut(page)) then return false end
+   return s.api.bound == "lower" or items[2] ~= nil and items[1].rank == items[#items].rank
+end
+
+--- A feed names a next page for ever, so a few empty pages end it.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+local function read_page(s, search)
+   local request = assert(search.request)
+   local page, refusal = answers.try(s.o, s.net, request)
+   if not page then
+      if not next(request) then error(refusal, 0) end
+      search.request, search.is_cut = nil, search.is_cut or search.is_from_head
+      return
+   end
+   local items = s:way().items(s, page, request) or {}
+   search.pages, search.request = search.pages + 1, s:request_after(page, request)
+   note_items(s, search, items)
+   if not search.request and hides_rest(s, page, items) then search.is_cut = true end
+   local has_tip = (s.api.is_feed or s.api.tip) and not page.has_more
+   if search.empty >= (has_tip and COUNT or answers.EMPTY_PAGES_MAX) then search.request = nil end
+end
+
+--- Walk through the last pages that were read. A cursor may have many pages of one value.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+local function walk_last_pages(s, search)
+   local function is_among_known() return s:is_by_value() and not search.has_later end
+   while search.request and not has_newest(s, search) do
+      if search.pages >= (is_among_known() and PAGES_MAX or LAST_PAGES_MAX) then
+         search.is_cut = is_among_known()
+         break
+      end
+      read_page(s, search)
+   end
+   search.has_seen_end = s:is_by_value() and search.pages > 0
+   search.is_from_head, search.request, search.pages, search.empty = true, {}, 0, 0
+end
+
+--- Walk from the first page, for the old witnesses, and for others if pages have shifted.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@param pages_max integer
+local function walk_from_head(s, search, pages_max)
+   local is_falling = s.api.order == "falling"
+   while search.request do
+      local has_all = has_newest(s, search) or search.has_seen_end
+      if has_all and search.head and (is_falling or #search.head * search.pages >= COUNT) then
+         return
+      end
+      if search.pages >= pages_max or is_falling and s.cursor.floor and search.found[1] then
+         search.is_cut = is_falling or s.api.order == "mixed"
+         return
+      end
+      read_page(s, search)
+   end
+end
+
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@param pages_max integer
+---@return table<integer, string|false> texts as for witnesses.hear
+local function run_search(s, search, pages_max)
+   if not search.is_from_head then walk_last_pages(s, search) end
+   walk_from_head(s, search, pages_max)
+   local texts = {}
+   for i in ipairs(s.witnesses) do
+      search.found[i] = search.found[i] or search.guesses[i]
+      if search.found[i] then texts[i] = search.found[i].text end
+      if not texts[i] and search.is_cut then texts[i] = false end
+   end
+   return texts
+end
+
+---@param s tidemill.PolledApi
+---@return tidemill.WitnessSearch
+local function new_search(s)
+   local top = s.cursor:sorted()[#s.cursor.entries] or s.cursor.floor
+   return { found = {}, guesses = {}, pages = 0, empty = 0, strangers = 0,
+      top = top and top.rank or "", request = request_for_newest(s) }
+end
+
+-- --- the verdict ---
+
+--- Whether a witness's record has a later cursor value, or a later time of change.
+---@param witness tidemill.Witness
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_updated(witness, item)
+   local old, new = scale.rank(witness.value or ""), scale.rank(item.changed_at or item.salt)
+   return old ~= nil and new ~= nil and new > old
+end
+
+--- Whether going on would pass over records, or take a whole other list for new records.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@param t tidemill.Testimony
+---@return boolean
+local function may_skip(s, search, t)
+   for i, item in pairs(search.found) do
+      local is_left_out = is_passed(search, item)
+         or not s:is_by_value() and not is_updated(s.witnesses[i], item)
+      if is_left_out and t.all.changed + t.all.other > 0 then return true end
+   end
+   if s:is_by_value() then return search.strangers >= math.min(COUNT, s.api.largest) end
+   local has_names = s.witnesses[1].key ~= nil or s.o.cursor ~= nil
+   return search.is_paged == true and (s.cursor.floor ~= nil or has_names and t.all.gone > COUNT)
+end
+
+--- Whether to say that the data may be other data, although nothing is refused. While the job runs,
+--- it is usual that the newest records change, or that a queue loses all of them.
+---@param s tidemill.PolledApi
+---@param hearing tidemill.Hearing
+---@param is_start boolean
+---@return boolean
+local function is_worth_a_warning(s, hearing, is_start)
+   local t = assert(hearing.testimony)
+   if hearing.is_same ~= nil or not witnesses.has_lost_newest(t) then return false end
+   for i, item in pairs(hearing.first.found) do
+      if is_updated(s.witnesses[i], item) then return false end
+   end
+   if is_start then return true end
+   if t.all.same > 0 then return t.newest.gone == COUNT end
+   return t.all.changed > COUNT or hearing.first.is_paged == true and t.all.gone > COUNT
+end
+
+---@param s tidemill.PolledApi as it was stored
+---@param hearing tidemill.Hearing
+---@param is_same_server boolean
+---@return boolean|"suspect"|nil is_same
+---@return string? why
+function M.hold(s, hearing, is_same_server)
+   local was_read = hearing.is_urgent and s.api.order == "falling" or not s.cursor.floor
+   local pages_max = was_read and is_same_server and ALL_PAGES_MAX or PAGES_MAX
+   hearing.first = hearing.first or new_search(s)
+   local t = witnesses.hear(s.witnesses, run_search(s, hearing.first, pages_max), function()
+      if not hearing.second then s.net.pause(cursor.LOOK_MS) end
+      hearing.second = hearing.second or new_search(s)
+      return run_search(s, hearing.second, pages_max)
+   end)
+   local is_same, why = witnesses.judge(t, is_same_server, may_skip(s, hearing.first, t))
+   hearing.testimony, hearing.is_same = t, is_same
+   return is_same, why
+end
+
+--- The witnesses of the data as it is now.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@param keeps_gone boolean
+---@return tidemill.Witness[]
+local function renew(s, search, keeps_gone)
+   local list, is_falling = {}, s.api.order == "falling"
+   for i = 1, is_falling and 0 or math.min(#(search.head or {}), COUNT) do
+      witnesses.add(list, reunion.witness_of(s.o, search.head[i]))
+   end
+   for i = is_falling and 1 or math.max(#s.witnesses - COUNT + 1, 1), #s.witnesses do
+      if search.found[i] then
+         witnesses.add(list, reunion.witness_of(s.o, search.found[i]))
+      elseif search.is_cut or keeps_gone then
+         witnesses.add(list, s.witnesses[i])
+      end
+   end
+   return list
+end
+
+--- The source goes on after a hearing. A cursor that can be compared keeps witnesses that are gone,
+--- since other records may come in their place.
+---@param s tidemill.PolledApi
+---@param hearing tidemill.Hearing
+---@param is_start boolean
+function M.conclude(s, hearing, is_start)
+   local is_adopted = hearing.is_same == false or hearing.is_same == "suspect"
+   if is_worth_a_warning(s, hearing, is_start) then s:doubt("changed_last_rows", OTHER_DATA) end
+   for name in pairs(is_adopted and {} or hearing.testimony.differing) do
+      s.api.fickle = s.api.fickle or {}
+      s.api.fickle[name] = true
+   end
+   s.witnesses = renew(s, assert(hearing.first), s:is_by_value() and not is_adopted)
+   if hearing.testimony.all.gone > 0 then s.api.swept_ms = nil end
+end
+
+return M

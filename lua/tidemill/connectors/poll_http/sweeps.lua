@@ -1,0 +1,164 @@
+--- Finds records that appear on the earlier pages of a list without a usable cursor (by_page.lua).
+---
+--- While the position has room for all records, a pass now and then reads the whole list: a
+--- *sweep*. Of a longer list, a *census* counts the records that the position has forgotten, one
+--- page at a time. If there are more than were given, the source says so.
+local answers = require "tidemill.connectors.poll_http.answers"
+local reunion = require "tidemill.connectors.poll_http.reunion"
+
+local M = {}
+
+---@class tidemill.Census
+---@field request tidemill.PageRequest? the next one
+---@field count integer
+---@field forgotten integer how many records the position had forgotten
+---@field given integer how many it had given, at the last page
+---@field last string? if the newest come first: the record after which the count goes on
+---@field has_begun boolean? the count has passed the remembered records
+
+local POLLS_PER_PAGE, POLLS_PER_PAGE_BY_TIME = 2, 8 -- between two sweeps
+local POLLS_PER_CENSUS_PAGE = 8
+local PAGES_AT_START_MAX = 20 -- of a list by time
+local ENTRIES_TO_CLEAN = 1000
+
+local ADVICE = "set key, and ask for an order by time in the url"
+
+--- Whether the position remembers each record of the list. A sweep would take a changed record
+--- without a name for a new one, so a list of such records is not swept if it is in order of time.
+---@param s tidemill.PolledApi
+---@return boolean
+function M.keeps_all(s)
+   local c, api = s.cursor, s.api
+   return not (c.floor or c.ceiling or s:is_feed() or api.is_nameless and api.is_by_time)
+end
+
+---@param s tidemill.PolledApi
+---@param is_start boolean
+---@return boolean
+function M.is_due(s, is_start)
+   if s:is_by_value() or not M.keeps_all(s) or not s.cursor.entries[1] then return false end
+   local api = s.api
+   local pages = math.ceil(#s.cursor.entries / math.max(api.largest, 1))
+   local is_by_time = api.is_by_time and not api.is_unordered
+   if s.has_swept then return false end
+   if not api.swept_ms or is_start and (pages <= PAGES_AT_START_MAX or not is_by_time) then
+      return true
+   end
+   local polls = is_by_time and POLLS_PER_PAGE_BY_TIME or POLLS_PER_PAGE
+   return math.abs(s.net.now() - api.swept_ms) >= pages * polls * s.o.every
+end
+
+--- A pass has read the whole list. If room gets short, forget the records that two sweeps have not
+--- met: one sweep may miss a record when pages shift.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+function M.finish(s, pass)
+   local c, api = s.cursor, s.api
+   api.swept_ms, s.has_swept = s.net.now(), true
+   if not pass.is_sweep then return end
+   local last = api.swept_rank
+   if last and #c.entries > ENTRIES_TO_CLEAN then
+      c:filter(function(entry) return entry.is_met or entry.rank >= last end)
+   end
+   api.swept_rank = pass.first_rank
+end
+
+--- Say that the position no longer has room for a list that grows in its middle.
+---@param s tidemill.PolledApi
+local function check_room(s)
+   if not s.api.is_unordered then return end
+   s.api.is_unordered = nil
+   s:doubt("unordered_pages", "records appear among older ones, and the list is now too long to "
+      .. "remember, so such records are missed; " .. ADVICE)
+end
+
+---@param s tidemill.PolledApi
+---@return integer
+local function count_forgotten(s) return s.api.given - #s.cursor.entries end
+
+--- The first census of a position of release 0.4.0 has nothing to compare with.
+---@param s tidemill.PolledApi
+---@param census tidemill.Census
+local function judge_census(s, census)
+   local api, surplus = s.api, census.count - census.forgotten
+   if api.is_counted and surplus > 0 then
+      s:doubt("missed_records", ("records have appeared on earlier pages, and are not read: at "
+         .. "least %d. To read them, use --reread poll_http; %s"):format(surplus, ADVICE), surplus)
+   end
+   api.given, api.is_counted = api.given + surplus, true
+end
+
+--- The forgotten records come before the first known one.
+---@param s tidemill.PolledApi
+---@param census tidemill.Census
+---@param items tidemill.CursorItem[]
+---@return boolean is_complete
+local function count_rising(s, census, items)
+   for _, item in ipairs(items) do
+      if item.entry or item.earlier then
+         census.forgotten = count_forgotten(s)
+         return true
+      end
+      census.count = census.count + 1
+   end
+   return false
+end
+
+--- The forgotten records come after the oldest known one. New records may shift the pages.
+---@param s tidemill.PolledApi
+---@param census tidemill.Census
+---@param items tidemill.CursorItem[]
+local function count_falling(s, census, items)
+   local first, shift = nil, s.api.given - census.given
+   for i, item in ipairs(items) do
+      if reunion.name_of(item) == census.last then first = i + 1 end
+   end
+   if not (first or census.has_begun) or not items[1] then return end
+   local repeated = not first and shift > #items and shift or 0
+   census.count = census.count + #items - (first or 1) + 1 - repeated
+   census.has_begun, census.last, census.given = true, reunion.name_of(items[#items]), s.api.given
+end
+
+---@param s tidemill.PolledApi
+---@return tidemill.Census
+local function new_census(s)
+   local oldest = s.cursor:sorted()[1]
+   return { request = {}, count = 0, forgotten = count_forgotten(s), given = s.api.given,
+      last = oldest and reunion.name_of(oldest) }
+end
+
+--- Count one page.
+---@param s tidemill.PolledApi
+---@param census tidemill.Census
+---@return tidemill.PageRequest? request nil if the census is over
+local function count_page(s, census)
+   local page = answers.try(s.o, s.net, census.request)
+   if not page then return nil end
+   local items = s:way().items(s, page, census.request)
+   local request = s:request_after(page, census.request)
+   s.cursor:match(items)
+   local is_complete
+   if s.api.order == "falling" then
+      count_falling(s, census, items)
+      is_complete = census.has_begun and not request
+   else
+      is_complete = count_rising(s, census, items)
+   end
+   if not is_complete then return request end
+   judge_census(s, census)
+   return nil
+end
+
+--- Call this after each poll. At most polls, it does nothing.
+---@param s tidemill.PolledApi
+---@param round integer from 1 at each start
+function M.take_census(s, round)
+   if s:is_by_value() or not s.cursor.floor or s:is_feed() then return end
+   check_room(s)
+   if round % POLLS_PER_CENSUS_PAGE ~= 1 then return end
+   local census = s.api.census or new_census(s)
+   census.request = count_page(s, census)
+   s.api.census = census.request and census
+end
+
+return M

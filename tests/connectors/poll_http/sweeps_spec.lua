@@ -1,0 +1,26 @@
+-- Goal: of a list that is too long to remember, the job counts the records that it has missed.
+-- Method: the mock, with a backdated record. passes_spec.lua drives the sweeps from seeds.
+local simulation = require "tests.connectors.poll_http.simulation"
+
+it("says how many records have appeared on forgotten pages", function()
+   for _, habits in ipairs {
+      { paging = "link" }, { paging = "link", is_falling = true, by_offset = true },
+      { paging = "opaque id" },
+   } do
+      habits.count, habits.size, habits.ties = 2200, 500, 1
+      local api = simulation.plain_api(habits)
+      local run = simulation.new(api)
+      local function live()
+         for _ = 1, 3 do
+            api:insert(math.floor(api.now / 1000), 0)
+            run:live(api.now + 40 * tonumber(api.options.every:match("%d+")) * 1000)
+         end
+      end
+      api.rows[7].visible_ms = math.huge
+      live()
+      assert.same({}, run.warnings)
+      api.rows[7].visible_ms = 0
+      live()
+      assert.matches("at least 1%.", run.warnings.missed_records)
+   end
+end)
