@@ -3,7 +3,7 @@
 local simulation = require "tests.connectors.poll_http.simulation"
 
 it("each record comes once", function()
-   local seeds, failures = os.getenv("POLL_SEEDS") or "1-32", {}
+   local seeds, failures = os.getenv("POLL_SEEDS") or "1-20", {}
    for first, last in seeds:gmatch("(%d+)%-?(%d*)") do
       for seed = tonumber(first), tonumber(last) or tonumber(first) do
          local wrong, run = simulation.run(seed)

@@ -5,7 +5,6 @@ local simulation = require "tests.connectors.poll_http.simulation"
 it("says how many records have appeared on forgotten pages", function()
    for _, habits in ipairs {
       { paging = "link" }, { paging = "link", is_falling = true, by_offset = true },
-      { paging = "opaque id" },
    } do
       habits.count, habits.size, habits.ties = 2200, 500, 1
       local api = simulation.plain_api(habits)

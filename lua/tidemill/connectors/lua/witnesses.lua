@@ -17,11 +17,11 @@ local M = {}
 ---@field creation string? the digest of the name that tells when the record was made
 
 --- "edited" is "changed", with the same time of creation. "other" has another time of creation.
----@alias tidemill.Finding "same"|"edited"|"changed"|"other"|"gone"
+---@alias tidemill.WitnessFinding "same"|"edited"|"changed"|"other"|"gone"
 
 ---@class tidemill.Testimony
----@field all table<tidemill.Finding, integer>
----@field newest table<tidemill.Finding, integer> of the newest witnesses
+---@field all table<tidemill.WitnessFinding, integer>
+---@field newest table<tidemill.WitnessFinding, integer> of the newest witnesses
 ---@field differing table<string, true> the digests of the names whose values have changed
 ---@field is_akin boolean the changed records have kept a field that tells them apart
 
@@ -83,7 +83,7 @@ end
 ---@param witness tidemill.Witness
 ---@param text string
 ---@param ignored table<string, any> by the digests of names
----@return tidemill.Finding? finding nil if they have no field in common
+---@return tidemill.WitnessFinding? finding nil if they have no field in common
 ---@return table<string, boolean> is_equal for each common field
 function M.compare(witness, text, ignored)
    local is_equal, differs = {}, false

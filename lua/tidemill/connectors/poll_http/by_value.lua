@@ -290,7 +290,7 @@ end
 
 --- A record's id without its cursor, or else its version.
 ---@param item tidemill.CursorItem
----@return string
+---@return string?
 local function name_of(item)
    return key_of(item) ~= "" and digest.of(key_of(item)) or item.version
 end

@@ -192,7 +192,8 @@ end
 ---@param item tidemill.CursorItem
 ---@return boolean
 local function is_updated(witness, item)
-   local old, new = scale.rank(witness.value or ""), scale.rank(item.changed_at or item.salt)
+   local old = scale.rank(witness.value or "")
+   local new = scale.rank(item.changed_at or item.salt or "")
    return old ~= nil and new ~= nil and new > old
 end
 
