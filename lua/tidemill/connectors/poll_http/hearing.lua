@@ -213,6 +213,14 @@ local function may_skip(s, search, t)
    return search.is_paged == true and (s.cursor.floor ~= nil or has_names and t.all.gone > COUNT)
 end
 
+--- Whether one of very few records has changed with the same cursor value, and will come again.
+---@param s tidemill.PolledApi
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_second_change(s, item)
+   return #s.witnesses < COUNT and s:is_by_value() and item.earlier ~= nil and not item.entry
+end
+
 --- Whether to say that the data may be other data, although nothing is refused. While the job runs,
 --- it is usual that the newest records change, or that a queue loses all of them.
 ---@param s tidemill.PolledApi
@@ -223,7 +231,7 @@ local function is_worth_a_warning(s, hearing, is_start)
    local t = assert(hearing.testimony)
    if hearing.is_same ~= nil or not witnesses.has_lost_newest(t) then return false end
    for i, item in pairs(hearing.first.found) do
-      if is_updated(s.witnesses[i], item) then return false end
+      if is_updated(s.witnesses[i], item) or is_second_change(s, item) then return false end
    end
    if is_start then return true end
    if t.all.same > 0 then return t.newest.gone == COUNT end
