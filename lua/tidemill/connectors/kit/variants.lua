@@ -44,8 +44,8 @@ local function add_sending(all, test, use)
    local replaces = use.definition.key or use.definition.effect == "replaces"
    if not (replaces or test.stores or test.is_refused[1]) then
       all[#all + 1] = { says = "the first row comes TWICE", faults = "none", has_equal_rows = true,
-         fears = "loses rows", advice = "tell equal rows apart by batch:row_id(i), or declare "
-            .. 'effect = "replaces" if they are one row to the target' }
+         fears = "loses rows", advice = "tell equal rows apart by batch:row_id(i), or give the "
+            .. "connector a function key if they are one row to the target" }
    end
 end
 
