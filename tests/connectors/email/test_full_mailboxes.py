@@ -129,6 +129,19 @@ def test_a_mail_that_is_put_off_holds_back_only_its_key(place):
     check_equal(got(box, "a"), [3, 1, 2], "the mails")
 
 
+@pytest.mark.parametrize("options", ["", "max_rows = 1"])
+def test_the_last_rows_of_the_input_can_be_refused(place, options):
+    def on_mail(mail):
+        mail.is_lost = any(int(n) > 2 for n in mail.text.split())
+        return "554 no" if mail.is_lost else None
+
+    with serve() as box:
+        box.on_mail = on_mail
+        job = mailer(place, box, options).in_v2().feed({"n": n} for n in range(6))
+        job.once().exits(0).says("554 no")
+    check_equal((got(box, "a"), len(job.refused())), ([0, 1, 2], 3), "the rows")
+
+
 def test_a_row_that_spoils_a_mail_is_found(place):
     def on_mail(mail):
         mail.is_lost = "13" in mail.text.split()

@@ -92,14 +92,13 @@ def test_the_first_edition_believes_the_words_of_influxdb(place, answer, count):
     check_equal(len(job.refused()), count, "the refused rows")
 
 
-@pytest.mark.parametrize("at", [1, 2])
-def test_a_long_line_repeats_no_other(place, at):
-    server, tags = VictoriaMetrics(place), ["a", "b"]
-    tags.insert(at, "x" * 600000)
+@pytest.mark.parametrize("names", ["axb", "abx", "abxy"])
+def test_a_long_line_repeats_no_other(place, names):
+    server, tags = VictoriaMetrics(place), [n if n in "ab" else n * 600000 for n in names]
     job = Connected(place, f"""events:to_victoriametrics {{ url = "{server.url}", measurement = "m",
         tags = "t" }}""").feed({"t": tag, "v": 1, "time": T0} for tag in tags)
     job.once().exits(0)
     wait_until(lambda: len(server.points()) == 2, "the points show", pause_s=0.2)
-    check_equal(len(job.refused()), 1, "the refused rows")
+    check_equal(len(job.refused()), len(names) - 2, "the refused rows")
     counter = b'vm_rows_inserted_total{type="influx"} '
     check_equal(server.ask("/metrics").partition(counter)[2].split()[0], b"2", "inserted rows")

@@ -149,6 +149,48 @@ it("one row without a witness is refused only at the end, by a target that has w
    assert.matches("refuses each row", r.failure)
 end)
 
+it("up to eight rows at the end are refused, however the rows fall into batches", function()
+   for bad = 2, 9 do
+      for _, size in ipairs { 1, 3, 100 } do
+         local r, target = picky(function(n) return n > 4 end, true)
+         r.is_last = true
+         for first = 1, 4 + bad, size do r:add(rows(first, math.min(first + size - 1, 4 + bad))) end
+         assert.same({ bad > 8 and bad or 0, bad > 8 and {} or numbers(rows(5, 4 + bad)) },
+            { r:run(12):waiting(), numbers(r.refused) })
+         assert.same({ 1, 2, 3, 4 }, target.taken)
+      end
+   end
+end)
+
+it("after rows were refused without a witness, the next rows wait for one", function()
+   local r = picky(function(n) return n > 1 end)
+   r.is_last = true
+   r:add(rows(1, 3))
+   for _ = 1, 40 do
+      if r:waiting() > 0 then r:run() end
+   end
+   assert.same({ 2, { 2, 3 } }, { r:add(rows(4, 5)):run(60):waiting(), numbers(r.refused) })
+end)
+
+it("a recipient that has a newer row of a key never gets the older one as a witness", function()
+   local stored, is_full = {}, true
+   local r = rounds.open({ key = print, recipients = function() return { "a", "b" } end,
+      send = function(_, list, batch)
+         for _, name in ipairs(batch.recipients) do
+            if name == "b" and is_full then
+               batch:retry_recipient(name, "full")
+            elseif name == "b" and list[1].n > 1 then
+               return batch:reject("no")
+            else
+               stored[name] = list[1].n
+            end
+         end
+      end }, true)
+   for n = 1, 3 do r:add(rows(n, n, function() return "k" end)) end
+   is_full, r.is_last = false, true
+   assert.same({ 0, { a = 3, b = 1 } }, { r:run(14):waiting(), stored })
+end)
+
 it("at the end, a target that replaces rows gets its last row again as the witness", function()
    for _, is_broken in ipairs { false, true } do
       local r, target = picky(function(n) return n > 2 end, true, print)

@@ -1,5 +1,5 @@
 --- to_influxdb and to_victoriametrics. Each line has its time before it is committed, so writing it
---- twice is the same as once.
+--- twice to InfluxDB is the same as once.
 local event_time = require "tidemill.connectors.influxdb.event_time"
 local lines = require "tidemill.connectors.influxdb.lines"
 local shipped = require "tidemill.connectors.lua.shipped"
@@ -229,7 +229,7 @@ local function declare(name, check)
          local line, has_texts = lines.line(o, value, key, window)
          return has_texts and WITHOUT_TEXTS .. line or line
       end,
-   })
+   }, name == "victoriametrics")
    return function(given)
       local node = make(given)
       function node.follow(input) event_time.follow(node, input) end

@@ -20,6 +20,7 @@ local ASKED_MS_MAX = 3600000
 local PROBE_PAUSE_MS = 1000 -- at most, when a new batch could show whether the target works
 local LATER_PROBES = 4 -- rows of one later parcel
 local LATER_PARCELS = 8 -- in a round, besides those that were never probed
+local GUESSES_MAX = 8 -- rows at the end that are refused without a proof, as to_http does
 -- Rounds without progress: about 0.2 s, 0.4 s, a minute, and 5 s.
 local TELL_ROUNDS, LAST_OVERDUE_ROUNDS, OVERDUE_ROUNDS, GIVE_UP_ROUNDS = 3, 5, 25, 15
 local ALL_REJECTED = "the target refuses each row that was tried, so it may be at fault itself, "
@@ -53,6 +54,7 @@ local ALL_REJECTED = "the target refuses each row that was tried, so it may be a
 ---@field stride integer of the parcels to probe
 ---@field asked_ms number the longest pause that the target has asked for in this round
 ---@field may_guess boolean the target has taken a row, and no row was blamed without proof since
+---@field guesses_left integer rows that this round may still blame without proof
 ---@field why string? rows wait
 local Delivery = {}
 Delivery.__index = Delivery
@@ -76,20 +78,21 @@ function M.new(is_once)
       is_once = is_once, holds = holds.new(), at = NOWHERE, newest = NOWHERE, old = NOWHERE,
       probed = NOWHERE, proven = NOWHERE, round = 0, futile = 0, waiting = 0, waited = 0,
       stride = 1, asked_ms = 0, may_guess = false, ahead = {}, suspects = suspects.new(),
+      guesses_left = 0,
    }, Delivery)
 end
 
 --- After a failure. What this round knows is incomplete.
 function Delivery:forget()
    self.holds, self.doubt, self.proven, self.waiting, self.futile = holds.new(), nil, NOWHERE, 0, 0
-   self.spare = nil
+   self.spare, self.guesses_left = nil, 0
 end
 
 function Delivery:begin_round()
    self.stride = math.floor((self.doubt and self.doubt.parcels or 0) / LATER_PARCELS) + 1
    self.holds, self.doubt, self.old = holds.new(self.holds), nil, self.newest
    self.round, self.futile = self.round + 1, self.futile + 1
-   self.waited, self.waiting, self.asked_ms = self.waiting, 0, 0
+   self.waited, self.waiting, self.asked_ms, self.guesses_left = self.waiting, 0, 0, 0
 end
 
 --- Whether rows have waited so long that no better evidence can be expected.
@@ -174,7 +177,8 @@ function Delivery:try(parcel, list)
    parcel.last_taken = nil
    local outcome, rejected, has_taken_some = parcel:try(list)
    local last, known = parcel.last_taken, self.suspects
-   if last and parcel.sender.replaces then
+   -- With recipients, one of them may already have a newer row of that key.
+   if last and parcel.sender.replaces and not parcel.sender.recipients then
       self.spare = not parcel.about.deleted[last] and parcel:copy_row(last) or nil
    end
    if outcome == "taken" or has_taken_some then
@@ -213,13 +217,17 @@ end
 ---@return boolean
 function Delivery:is_at_end(parcel) return parcel.about.is_last and self:is_overdue(parcel) end
 
---- A single row that waits at the end is more likely at fault than a target that has worked, and a
---- copy of it is kept. But the next rows must wait.
+--- A few rows that wait at the end are more likely at fault than a target that has worked, and
+--- copies of them are kept. But the next rows must wait. For several rows, a spare row decides.
 ---@param parcel tidemill.Parcel
 ---@return boolean
 function Delivery:guesses(parcel)
-   if not (self.may_guess and self.waited == 1 and self:is_at_end(parcel)) then return false end
-   self.may_guess = false
+   local is_few = self.waited <= (self.spare and 1 or GUESSES_MAX)
+   if self.may_guess and is_few and self:is_at_end(parcel) then
+      self.may_guess, self.guesses_left = false, self.waited
+   end
+   if self.guesses_left == 0 then return false end
+   self.guesses_left = self.guesses_left - 1
    return true
 end
 

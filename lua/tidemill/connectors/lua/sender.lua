@@ -55,7 +55,7 @@ function M.new(session)
       warn = function(name, n) session.net.warn(WARNINGS[name][1], WARNINGS[name][2], n) end,
       mask = function(text) return session:mask(text) end,
       fail = session.net.fail, order = order_of(session), recipients = recipients_of(session),
-      replaces = c.key ~= nil and (c.effect or "replaces") == "replaces",
+      replaces = c.key ~= nil and (c.effect or "replaces") == "replaces" and not c.keeps_copies,
       has_marks = c.put_mark ~= nil,
    }
 end

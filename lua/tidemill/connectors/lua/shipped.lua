@@ -27,9 +27,11 @@ end
 
 ---@param name string
 ---@param connector table
+---@param keeps_copies boolean? its rows have keys, but the server stores a repeated row twice
 ---@return function code
-function M.output(name, connector)
+function M.output(name, connector, keeps_copies)
    definition.declare(connector, rooms.METHODS.Stream[name])
+   connector.keeps_copies = keeps_copies or nil
    return function(given) return nodes.to(connector, given) end
 end
 
