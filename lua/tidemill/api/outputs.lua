@@ -37,7 +37,24 @@ local row_time = require "tidemill.api.row_time"
 
 local M = {}
 
---- Give streams a method for each output.
+local OPTIONS_DEPTH = 3 -- as in { partition_by = { { day = f } } }
+
+--- Add the functions among the arguments of a method, and in their tables of options.
+---@param found function[]
+---@param given table
+---@param depth integer
+---@return function[] found
+local function add_functions(found, given, depth)
+   for _, v in next, given do
+      if type(v) == "function" then found[#found + 1] = v end
+      if type(v) == "table" and not getmetatable(v) and depth > 0 then
+         add_functions(found, v, depth - 1)
+      end
+   end
+   return found
+end
+
+--- Give streams a method for each output. Its node also gets `given_functions`.
 ---@param Stream table their class
 ---@param add function adds a node after a stream, and returns the node's stream
 function M.install(Stream, add)
@@ -48,6 +65,7 @@ function M.install(Stream, add)
             options.fail("%s: %s needs pairs; make them with map_to_pair", name, node.needs_pairs)
          end
          node.kind, node.output = name, true
+         node.given_functions = add_functions({}, { ... }, OPTIONS_DEPTH)
          if node.follow then node.follow(self.node, self.job.nodes) end
          local stream = add(self, node)
          if node.wants_time then row_time.keep(node, self.node) end

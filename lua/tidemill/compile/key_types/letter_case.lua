@@ -7,6 +7,7 @@ local library = require "tidemill.analysis.library"
 local origins = require "tidemill.compile.key_types.origins"
 local step_names = require "tidemill.api.step_names"
 local summary = require "tidemill.analysis.summary"
+local terms = require "tidemill.compile.terms"
 
 local M = {}
 
@@ -53,16 +54,16 @@ local function compared_by(finder, term)
 end
 
 --- Add terms and all their operands to a set, and those that are new in it to a list.
----@param terms table<any, table> a list, or a row
+---@param given table<any, table> a list, or a row
 ---@param seen table<table, true>
 ---@param new table[]
-local function add_terms(terms, seen, new)
+local function add_terms(given, seen, new)
    local function add(term)
       if seen[term] then return end
       seen[term], new[#new + 1] = true, term
       for _, operand in ipairs(term) do add(operand) end
    end
-   for _, term in pairs(terms) do add(term) end
+   for _, term in pairs(given) do add(term) end
 end
 
 --- The terms of a node that do not come with its input.
@@ -80,6 +81,40 @@ local function own_terms(traced, node)
    return own
 end
 
+--- The terms that a function of batches compares. Each field there is taken for one of a row.
+---@param finder table
+---@param f function
+---@param row table
+---@return table[]
+local function compared_in_batches(finder, f, row)
+   local found, seen = {}, {}
+   for _, part in ipairs(finder.summary_of(f):compared()) do
+      local name = part.argument == 1 and part.path[#part.path]
+      if type(name) == "string" and not seen[name] then
+         found[#found + 1], seen[name] = terms.field(row.value, name), true
+      end
+   end
+   return found
+end
+
+--- The terms that the functions of an output compare.
+---@param finder table
+---@param node table
+---@return table[]
+local function compared_in_output(finder, node)
+   local found, t = {}, finder.traced:trace(node.input)
+   for _, f in ipairs(node.given_functions or {}) do
+      for _, row in ipairs(library.is_of_script(f) and t.rows or {}) do
+         local call = terms.make("call", nil, node.input.keyed
+            and { terms.constant(f), row.key, row.value } or { terms.constant(f), row.value })
+         local own = node.gets_batches and compared_in_batches(finder, f, row)
+            or compared_by(finder, call)
+         for _, term in ipairs(own) do found[#found + 1] = term end
+      end
+   end
+   return found
+end
+
 --- Add the comparisons of columns in all functions of a plan.
 ---@param list tidemill.CaseDoubt[]
 ---@param finder table
@@ -88,6 +123,11 @@ function M.add_comparisons(list, finder, plan)
    local ends = {}
    for _, output in ipairs(plan.outputs) do
       for _, node in ipairs(inputs.of(output.node)) do ends[#ends + 1] = node end
+      local columns = {}
+      for _, term in ipairs(compared_in_output(finder, output.node)) do
+         finder:add_operands(columns, term, {})
+      end
+      M.add(list, output.node, columns, COMPARED)
    end
    for _, node in ipairs((collections.reached(ends, inputs.of))) do
       local columns = {}

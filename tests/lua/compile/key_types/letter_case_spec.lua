@@ -27,3 +27,16 @@ it("finds the same comparison in each branch", function()
    local step = 'filter(|_, r| -> r.a == "x")'
    assert.equal("filter.a filter.a", doubts_of(step .. ':print() db:table("t"):' .. step))
 end)
+
+it("finds a comparison in a function of an output", function()
+   for steps, wanted in pairs {
+      ['to_kafka { brokers = "b", topic = |_, r| -> r.a == "x" and "t" or "u" }'] = "to_kafka.a",
+      ['to_kafka { brokers = "b", topic = |_, r| -> r.a:lower() == "x" and "t" or "u" }'] = "",
+      ['values():updates():to_files("o", { partition_by = { { p = |r| -> known[r.a] } } })'] =
+         "to_files.a",
+      ['values():updates():for_each_batch(function(rows) for _, r in ipairs(rows:collect()) do '
+         .. 'if r.a == "x" then print(r.b) end end end)'] = "for_each_batch.a",
+   } do
+      assert.equal(wanted, doubts_of(steps .. ' db:table("t")'), steps)
+   end
+end)
