@@ -618,3 +618,21 @@ def test_a_repair_from_before_a_rebuild_reverts_it(place):
     shop.write(TOTAL, REBUILDS)
     shop.reload("--since", "batch:2", "--yes").exits(0)
     shop.check_table(1)
+
+
+def test_a_sample_without_rows_of_a_table_does_not_keep_the_old_ones_in_a_join(place):
+    def run(value, second, *records):
+        place.write("job.lua", f"""local job = require("tidemill.v2").job("job")
+            local timed = {FILES}:event_time("t", {{ unit = "s", max_delay = "1s" }})
+            timed:filter(|e| -> e.ask):key_by("ask"):join_latest(timed:filter(|e| -> e.op)
+               :debezium {{ key = "id" }}:map_values(|r| -> {value}))
+               :map(|_, v| -> v.right):to_stdout()
+            return job""")
+        records += ({"ask": 1, "t": second}, {"ask": 1, "t": second + 5})
+        place.write(f"in/{second}", "".join(json.dumps(r) + "\n" for r in records))
+        return place.run("run", "--once", "--keep-open", "job.lua").exits(0).out.split()[-1]
+
+    run("r.name .. r.id", 10, {"op": "c", "after": {"id": 1, "name": "a"}, "t": 1})
+    for second in (20, 30):  # these push the row out of the sample
+        run("r.name .. r.id", second, *[{"t": second - 1}] * 9000)
+    check_equal(run("r.name .. 0 .. r.id", 40), b'"a01"', "the row after the edit")

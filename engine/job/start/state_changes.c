@@ -208,6 +208,7 @@ static void inherit(struct deciding *d)
     }
 }
 
+/* A sample begins with empty states, so it does not show what a rebuilt state gives this one. */
 static bool was_found_same(const struct deciding *d)
 {
     const struct job_review *review = d->job->options.review;
@@ -216,7 +217,7 @@ static bool was_found_same(const struct deciding *d)
     for (uint32_t k = 0; review != NULL && k < review->same_count; k++) {
         is_same = is_same || review->same[k] == d->old->number;
     }
-    return is_same && verdict != LINEAGE_CHANGED;
+    return is_same && verdict != LINEAGE_CHANGED && !d->up->is_built;
 }
 
 static bool fits_version(const struct deciding *d)
