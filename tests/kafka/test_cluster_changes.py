@@ -4,7 +4,8 @@ import random
 import sqlite3
 
 import broker
-from harness import check, check_equal
+from followed import Database
+from harness import check_equal
 from instances import Counting
 
 SCRIPT = """local mill = require "tidemill"
@@ -96,7 +97,35 @@ return job"""
     job.wait_until(lambda: len(values(output)) >= 60, "the new target has the rows")
     check_equal([None in values(output), len(values(job.output))], [False, 60], "deletions; rows")
     write("tidemill", output)
-    said = place.run("reload", "--data", "a").exits(0).out.decode()
-    check("another form in the first edition" in said, "{}", said)
-    job.stop("a")
+    place.run("reload", "--data", "a").exits(3).says("another form in the first edition")
     job.stop("b")
+    job.stop("a")
+    job.start("a", "--adopt", "job.lua")
+    job.ended("a").exits(3).says("another form in the first edition")
+    write("tidemill", job.kafka.topic())
+    job.start("a", "--adopt", "job.lua")
+    job.wait_for_shares()
+    job.stop("a")
+
+
+def test_a_move_is_refused_if_a_query_gives_the_keys_of_a_target_another_form(place):
+    job = Counting(place, broker.shared())
+    db = Database("CREATE TABLE t (id int, code char(4), name text); INSERT INTO t VALUES (1, 'a', 'b')")
+
+    def write(edition, column):
+        place.write("job.lua", (SCRIPT.split("events:debezium")[0] + """
+local side = mill.table("{url}", {{ query = "TABLE t", key = "id" }})
+events:key_by("id"):latest():map_keys(|id| -> side[id].{column})
+   :to_kafka {{ brokers = "{brokers}", topic = "{output}" }}
+return job""").replace('"tidemill"', f'"{edition}"').format(
+            brokers=job.kafka.address, name=job.name, output=job.output, url=db.url(), column=column))
+
+    write("tidemill", "code")
+    job.start("a")
+    job.kafka.send(job.name, [{"key": "1", "value": '{"id": 1}'}])
+    job.wait_until(lambda: job.kafka.read(job.output), "the row has come")
+    write("tidemill.v2", "code")
+    place.run("reload", "--data", "a").exits(3).says('the column "code"', "a new target")
+    job.stop("a")
+    job.start("a", "--adopt", "job.lua")
+    job.ended("a").exits(3).says('the column "code"', "a new target")

@@ -161,6 +161,7 @@ static int change_script(struct forked *f, const struct recorded *first, struct 
     f->is_script_sent = f->is_script_sent && was_new;
     f->now = s;
     forked_script_destroy(before);
+    rc = rc == 0 && s->is_new ? forked_mixing_check_forms(f, &first->script->identities, e) : rc;
     return rc == 0 && s->is_new && !was_new ? forked_mixing_check(f, e) : rc;
 }
 

@@ -3,7 +3,9 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "change/reload/rebuild_plan.h"
 #include "job/past/checkpoint.h"
+#include "job/start/queried_forms.h"
 #include "job/start/state_changes.h"
 
 struct past_rebuild {
@@ -112,4 +114,55 @@ int forked_mixing_check(struct forked *f, struct error *e)
     }
     forked_note(&f->out, text_format("a repair of these batches would be refused: %s", why));
     return 0;
+}
+
+static bool is_built(const struct forked *f, const struct identity *state)
+{
+    bool is_so = f->rebuild == NULL && f->start.keeps_past;
+    for (uint32_t i = 0; f->rebuild != NULL && i < f->rebuild->scope.state_count; i++) {
+        const struct rebuild_state *one = &f->rebuild->scope.states[i];
+        is_so = is_so || (one->is_built && one->number == state->number);
+    }
+    return is_so;
+}
+
+static int check_forms(const struct forked *f, struct queried_forms *forms, uint32_t stage,
+                       struct error *e)
+{
+    const struct job *job = forms->job;
+    const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, stage);
+    if (!is_built(f, state) || !state_changes_has_memory(state, &job->graph->stages[stage])) {
+        return 0;
+    }
+    struct reformed found;
+    int rc = queried_forms_find(forms, stage, &found, e);
+    OWNED char *what = found.what;
+    if (what == NULL) {
+        return rc;
+    }
+    return error_set(e, MILL_EREFUSED,
+                     "%s: %s. The batches before the change of the edition have the old form%s",
+                     state->line, what,
+                     f->rebuild != NULL
+                         ? ""
+                         : ". Choose a --since after that change; `tidemill history` shows it");
+}
+
+int forked_mixing_check_forms(struct forked *f, const struct identity_set *recorded,
+                              struct error *e)
+{
+    const struct job *job = &f->now->job;
+    struct queried_forms forms = {.job = job};
+    int rc = 0;
+    for (uint32_t i = 0; i < job->graph->stage_count && rc == 0; i++) {
+        forms.recorded = recorded;
+        rc = check_forms(f, &forms, i, e);
+        /* A repair that begins with the move would continue from the state before it. */
+        if (rc == 0 && f->rebuild == NULL && job->states[i].outcome == STATE_MIXED) {
+            forms.recorded = &job->changes.before;
+            rc = check_forms(f, &forms, i, e);
+        }
+    }
+    queried_forms_deinit(&forms);
+    return rc;
 }

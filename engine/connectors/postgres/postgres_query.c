@@ -1,4 +1,4 @@
-/* The query of a mill.table, and the types of any query's columns. */
+/* The query of a mill.table, and the types of the columns of any query or table. */
 #include "connectors/postgres/result_forms.h"
 #include "pipeline/client/lookup/query_ops.h"
 
@@ -35,16 +35,41 @@ static int read_query(const struct settings *settings, const atomic_bool *is_sto
     return rc;
 }
 
+/* The key of a table without one is made of all columns. equality.lua has the rules for keys. */
+static const char reformed_query[] =
+    "WITH RECURSIVE columns AS ("
+    " SELECT name, atttypid AS type, attcollation"
+    " FROM pg_attribute JOIN pg_class c ON c.oid = attrelid"
+    " LEFT JOIN pg_index ON indrelid = attrelid AND indisvalid AND indimmediate"
+    "  AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END,"
+    " unnest(ARRAY[attname::text, CASE WHEN indkey IS NULL"
+    "  OR attnum = ANY ((indkey::int2[])[0:indnkeyatts - 1]) THEN '#' END]) name"
+    " WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped AND name IS NOT NULL"
+    " UNION SELECT name, CASE typtype WHEN 'd' THEN typbasetype ELSE typelem END, attcollation"
+    " FROM columns JOIN pg_type t ON t.oid = type WHERE typtype = 'd' OR typcategory = 'A')"
+    " SELECT name, shown, use FROM columns JOIN pg_type t ON t.oid = type JOIN (VALUES"
+    "  ('money', 'money', ''), ('bpchar', 'char(n)', ''), ('citext', 'citext', 'key'),"
+    "  ('interval', 'interval', 'key'), ('date', 'date', 'met'), ('cidr', 'cidr', 'met'),"
+    "  ('timestamp', 'timestamp', 'met'), ('float4', 'real', 'met'),"
+    "  ('float8', 'double precision', 'met')) v (typname, shown, use) USING (typname)"
+    " UNION SELECT name, 'a text with its collation', 'key' FROM columns"
+    " JOIN pg_collation l ON l.oid = attcollation"
+    " WHERE to_json(l) ->> 'collisdeterministic' = 'false' ORDER BY 1 DESC, 2";
+
 static int list_reformed(const struct settings *settings, struct texts *into, struct error *e)
 {
+    const char *relation = settings_text(settings, "relation");
     struct postgres *p = NULL;
     OWNED char *parameters = NULL;
     OWNED_TEXTS columns = {0};
     int rc = postgres_open(&p, settings, NULL, e);
-    rc = rc == 0 ? postgres_describe(p, settings_text(settings, "query"), &parameters, &columns, e)
-                 : rc;
+    if (rc == 0 && relation != NULL) {
+        rc = postgres_run(p, reformed_query, &relation, 1, into, e);
+    } else if (rc == 0) {
+        rc = postgres_describe(p, settings_text(settings, "query"), &parameters, &columns, e);
+        result_forms_list_reformed(&columns, into);
+    }
     postgres_close(p);
-    result_forms_list_reformed(&columns, into);
     return rc;
 }
 

@@ -103,6 +103,7 @@ void result_forms_list_reformed(const struct texts *columns, struct texts *into)
         if (is_money(oid) || is_char(oid)) {
             texts_add(into, memory_text(columns->items[i]));
             texts_add(into, memory_text(is_money(oid) ? "money" : "char(n)"));
+            texts_add(into, memory_text(""));
         }
     }
 }

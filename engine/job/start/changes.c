@@ -325,7 +325,7 @@ void changes_describe(const struct job *job, const struct graph *before, struct 
     meanings_describe(job, "! ", into);
     describe_targets(job, "! ", into);
     positions_describe(job, "! ", into);
-    key_forms_describe(job, before, into);
+    key_forms_describe(job, into);
     describe_refreshes(job, into);
     describe_options(&before->options, &job->graph->options, into);
 }

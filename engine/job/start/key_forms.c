@@ -24,6 +24,20 @@ static const struct identity *find_deleting(const struct job *job, uint32_t stag
     return goes_on && strcmp(old->target, now->target) == 0 ? old : NULL;
 }
 
+static bool is_number(const struct key_element *part)
+{
+    return part->type == KEY_IS_NUMBER || part->type == KEY_IS_INT64 ||
+           part->type == KEY_IS_UINT64 || part->type == KEY_IS_LONG;
+}
+
+/* A number that v2 has stored does not show whether it was a decimal. */
+static bool may_become_decimal(const struct job *job, uint32_t stage, const struct identity *old)
+{
+    struct key_search number = {.is_wanted = is_number, .items_max = UINT64_MAX};
+    return settings_flag(&job->graph->stages[stage].settings, "may_delete_decimals") &&
+           readings_find_move(job) == MOVE_BACK && key_search_run(&number, job->data->store, old);
+}
+
 static int check_stage(struct queried_forms *forms, uint32_t stage, const struct identity *old,
                        struct error *e)
 {
@@ -35,6 +49,13 @@ static int check_stage(struct queried_forms *forms, uint32_t stage, const struct
                          "%s: a key is a decimal, which has another form in v2. " RISK
                          " in the same edit",
                          now->target);
+    }
+    if (may_become_decimal(job, stage, old)) {
+        return error_set(
+            e, MILL_EREFUSED,
+            "%s: a key is a number, and if it is a decimal, it has another form in the "
+            "first edition. " RISK " in the same edit",
+            now->target);
     }
     struct reformed found;
     int rc = queried_forms_find(forms, stage, &found, e);
@@ -56,22 +77,11 @@ int key_forms_check(const struct job *job, struct error *e)
     return rc;
 }
 
-static bool may_delete_decimals(const struct graph *g)
+void key_forms_describe(const struct job *job, struct buffer *into)
 {
-    bool may = false;
-    for (const struct graph_stage *s = g->stages; s < g->stages + g->stage_count; s++) {
-        may = may || (settings_flag(&s->settings, "deletes_first") &&
-                      settings_flag(&s->settings, "may_have_decimal_keys"));
-    }
-    return may;
-}
-
-void key_forms_describe(const struct job *job, const struct graph *before, struct buffer *into)
-{
-    bool is_at_risk = readings_find_move(job) == MOVE_BACK && may_delete_decimals(before);
-    for (uint32_t i = 0; i < job->graph->stage_count && is_at_risk; i++) {
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
         const struct identity *old = find_deleting(job, i);
-        if (old != NULL) {
+        if (old != NULL && may_become_decimal(job, i, old)) {
             (void)!buffer_printf(
                 into, "! %s: decimals as keys have another form in the first edition. " RISK "\n",
                 old->target);

@@ -16,5 +16,5 @@
  */
 int key_forms_check(const struct job *job, struct error *e);
 
-/** Add a line for each target at risk on the way back, where no stored key shows a decimal. */
-void key_forms_describe(const struct job *job, const struct graph *before, struct buffer *into);
+/** Add a line for each target at risk on a way back that cannot be refused. */
+void key_forms_describe(const struct job *job, struct buffer *into);

@@ -3,9 +3,15 @@
  * between editions, a state has changed its meaning if it keeps such a column of a query. The
  * server is asked for the types.
  *
- * The setting `queried` of a stage has a line "stage INDEX COLUMN" or "side INDEX COLUMN" for each
- * column that it keeps of a lookup, a followed table or a side table. An empty name stands for all
- * columns. lua/tidemill/compile/queried.lua writes it.
+ * The setting `queried` of a stage has these lines. lua/tidemill/compile/queried.lua writes it.
+ *
+ *     stage INDEX COLUMN    it keeps a column of a lookup or a followed table
+ *     side INDEX COLUMN     ...or of a side table
+ *     key INDEX COLUMN      v2 converts its keys by the type of a followed table's column
+ *     met INDEX COLUMN      ...and another column makes the same part of those keys
+ *
+ * An empty name stands for all columns, and "#" for those of a table's key. The past of a table
+ * `has_forms_in_past`, and with `may_lack_facts`, it has no types by which to convert its keys.
  *
  * @thread the coordinator
  */
@@ -15,9 +21,12 @@
 
 struct queried_answer;
 
-/** All zero but `job`: no server was asked. Each query is asked about once. */
+/** The caller sets the first two members. Each query is asked about once. */
 struct queried_forms {
     const struct job *job;
+    /** In a fork, the states of the script that ran the batches; else NULL. Only the tables that it
+     *  read in the other edition count then, and there need be no move. */
+    const struct identity_set *recorded;
     struct queried_answer *answers;
     uint32_t count;
     uint32_t capacity;
@@ -27,11 +36,14 @@ struct queried_forms {
 struct reformed {
     char *what;      /**< a phrase about it; NULL: no column was found. @owns the caller */
     bool is_in_past; /**< the job's past has the old form too, so a rebuild would not help */
+    /** The state of a table that must be emptied with the stage's, to give all rows again; or NULL
+     */
+    const struct identity *table;
 };
 
 /**
- * Look for such a column. It blocks, but only in a move between editions.
- * @param stage  has a stored state
+ * Look for such a column. It blocks, but only where two editions meet.
+ * @param stage  has a stored state, or is in a fork
  * @return 0; MILL_EREFUSED: a server does not tell
  */
 int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed *found,

@@ -161,16 +161,18 @@ static int compare_queried(struct deciding *d, struct queried_forms *forms, stru
     struct reformed found;
     int rc = queried_forms_find(forms, d->state->index, &found, e);
     OWNED char *what = found.what;
-    if (what == NULL) {
+    if (rc != 0 || what == NULL) {
         return rc;
     }
     if (found.is_in_past && rebuilds(d->job) && !job_reads_recorded(d->job) && !is_empty(d)) {
         OWNED char *word = text_shell_word(d->state->identity);
+        OWNED char *table = found.table == NULL ? NULL : text_shell_word(found.table->identity);
         return error_set(e, MILL_EREFUSED,
                          "%s: %s. The job's past has the old form too, so the state cannot be "
-                         "rebuilt. The table is read again: with --reset-state %s, the state "
-                         "begins with its current rows. --keep-state %s keeps both forms",
-                         d->state->line, what, word, word);
+                         "rebuilt. --reset-state %s%s%s empties it, and --keep-state %s keeps both "
+                         "forms",
+                         d->state->line, what, word, table == NULL ? "" : " --reset-state ",
+                         table == NULL ? "" : table, word);
     }
     readings_raise(&d->change->lineage, LINEAGE_CHANGED, what);
     return 0;

@@ -158,10 +158,22 @@ local function plan_stage(plan, finder, node, is_v2)
       keys.settings.reads_facts_early = comes_from_source(node) or nil
    end
    node.may_have_decimal_keys = finder:may_have_decimals(node) or nil
-   keys.settings.may_have_decimal_keys = node.may_have_decimal_keys
    node.key_readings = { equal_numbers = true, decimal_keys = node.may_have_decimal_keys,
       decimal_sets = finder:may_have_decimal_sets(node), column_keys = columns[1] and true }
    if node.keyed then plan_results(finder, node, keys) end
+end
+
+--- In a cluster of either edition, give `may_delete_decimals` to the stages that delete the keys of
+--- a target (engine/job/start/key_forms.h).
+---@param plan table
+local function plan_deletions(plan)
+   local finder
+   for _, stage in ipairs(plan.cluster and plan.stages or {}) do
+      if stage.node.deletes_first then
+         finder = finder or origins.new(plan, lineage.new(plan))
+         stage.node.may_delete_decimals = finder:may_have_decimals(stage.node) or nil
+      end
+   end
 end
 
 --- Give the nodes of stages `key_types`, a tidemill.StageKeys; `may_have_decimal_keys`; and
@@ -171,11 +183,16 @@ end
 function M.plan(plan, job)
    local is_v2, has_table = editions.follows_in_data("equal_numbers", job.edition), false
    for _, stage in ipairs(plan.stages) do has_table = has_table or stage.node.column_types end
+   plan_deletions(plan)
    if not (is_v2 or has_table) then return end
    local finder = origins.new(plan, lineage.new(plan))
    plan.case_doubts = {}
    for _, stage in ipairs(plan.stages) do
-      if not stage.node.column_types then plan_stage(plan, finder, stage.node, is_v2) end
+      if stage.node.column_types then
+         stage.node.key_readings = { column_values = is_v2 or nil }
+      else
+         plan_stage(plan, finder, stage.node, is_v2)
+      end
    end
    if has_table then letter_case.add_comparisons(plan.case_doubts, finder, plan) end
 end
@@ -185,6 +202,7 @@ end
 ---@param settings table
 function M.describe(node, settings)
    settings.has_facts = node.column_types and true
+   settings.may_delete_decimals = node.may_delete_decimals
    for name, value in pairs((node.key_types or {}).settings or {}) do settings[name] = value end
 end
 

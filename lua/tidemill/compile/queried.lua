@@ -1,11 +1,13 @@
 --- Finds the columns of queries that a state keeps, if their server gives some types another form
 --- in each edition. Such a lookup or side table has the setting `keeps_values`, true or false. The
---- rows of a stage with `column_types` are those of a query too, which its settings have.
+--- rows of a stage with `column_types` are those of a query too, and its key is the column "#".
 ---
 --- Only the server knows the types, so engine/job/start/queried_forms.h asks it in a move.
 local collections = require "tidemill.values.collections"
 local columns = require "tidemill.compile.columns"
+local key_types = require "tidemill.compile.key_types"
 local library = require "tidemill.analysis.library"
+local lineage = require "tidemill.compile.lineage"
 local moments = require "tidemill.api.moments"
 local tables = require "tidemill.api.tables"
 local terms = require "tidemill.compile.terms"
@@ -51,16 +53,25 @@ local function add_tables(found, f)
    end
 end
 
+--- The line of the setting for a term that is a column, a row or a key.
+---@param term table
+---@return string?
+function Finder:line_of(term)
+   if self.counts_tables and self.table_keys[term] then return self.table_keys[term] .. " #\n" end
+   local whole, of_field = self:query_of(term), term.op == "field" and self:query_of(term[1])
+   if whole then return whole .. " \n" end
+   return of_field and ("%s %s\n"):format(of_field, term.name:match("^%C+$") or "") or nil
+end
+
 --- Add the columns from which a term is made.
 ---@param found table<string, true> lines of the setting
 ---@param term table
 ---@param seen table<table, true>
 function Finder:add(found, term, seen)
    for _, case in ipairs(seen[term] and {} or columns.cases(term)) do
-      local whole, of_field = self:query_of(case), case.op == "field" and self:query_of(case[1])
-      if whole or of_field then
-         local name = not whole and case.name:match("^%C+$") or ""
-         found[("%s %s\n"):format(whole or of_field, name)] = true
+      local line = self:line_of(case)
+      if line then
+         found[line] = true
       elseif type(case.value) == "function" then
          add_tables(found, case.value)
       elseif not seen[case] then
@@ -69,6 +80,38 @@ function Finder:add(found, term, seen)
       end
    end
    seen[term] = true
+end
+
+--- Add the columns that make a key, or one part of it, if the key is converted (key_types.lua).
+---@param found table<string, true>
+---@param list table<integer, tidemill.KeyOrigin> of the inputs
+---@param of_whole table<string, true> the columns that are the whole key, as in a line
+function Finder:add_converted(found, list, of_whole)
+   local meeting, parts = {}, {}
+   for name in pairs(of_whole) do meeting[name] = true end
+   for input, origin in pairs(list) do
+      for _, column in ipairs(origin.columns) do
+         local name = column.name == "#" and "#" or column.name:match("^%.(%C+)$") or ""
+         meeting[("%d %s\n"):format(self.plan.stage_of[column.node] - 1, name)] = true
+      end
+      for i, part in ipairs(origin.parts) do
+         parts[i] = parts[i] or {}
+         parts[i][input] = part
+      end
+   end
+   local has_several = next(meeting, (next(meeting))) ~= nil
+   for name in pairs(meeting) do
+      found["key " .. name] = true
+      if has_several then found["met " .. name] = true end
+   end
+   for _, part in ipairs(parts) do self:add_converted(found, part, meeting) end
+end
+
+--- The origins of the keys of events that a stage gets converted.
+---@param node table
+---@return table<integer, tidemill.KeyOrigin>
+function Finder:converted_inputs(node)
+   return self.counts_tables and key_types.converts(node) and node.key_types.inputs or {}
 end
 
 --- The setting `queried` of a stage. One that the planner has derived keeps its rows by their keys.
@@ -84,22 +127,39 @@ function Finder:describe(node)
    for _, row in ipairs(node.derived_name and t.rows or {}) do
       self:add(found, row.key ~= terms.NIL and row.key or row.value, seen)
    end
+   self:add_converted(found, self:converted_inputs(node), {})
    return next(found) and table.concat(collections.sorted_keys(found)) or nil
+end
+
+--- Give each table's key and row a term that nothing else has, in a lineage of the finder's own.
+---@param finder table
+local function name_tables(finder)
+   local plan = finder.plan
+   for i, stage in ipairs(plan.stages) do
+      if stage.node.column_types then
+         if not next(finder.table_rows) then finder.traced = lineage.new(plan) end
+         local query = ("stage %d"):format(i - 1)
+         local key, row = terms.symbol("key of " .. query), terms.symbol("row of " .. query)
+         finder.table_keys[key], finder.table_rows[row] = query, query
+         finder.traced:assume(stage.node, { key = key, value = row })
+      end
+   end
 end
 
 ---@param plan table
 ---@param traced table its lineage
 ---@return table finder
 local function new_finder(plan, traced)
-   local answers, table_rows = {}, {}
+   local finder = setmetatable(
+      { plan = plan, traced = traced, answers = {}, table_keys = {}, table_rows = {} }, Finder)
+   name_tables(finder)
    for i, stage in ipairs(plan.stages) do
-      local node, query = stage.node, ("stage %d"):format(i - 1)
-      if node.column_types then table_rows[traced:trace(node).rows[1].value] = query end
-      for _, row in ipairs(has_forms(node.server) and traced:trace(node).rows or {}) do
-         answers[terms.field(row.value, node.sets_field)] = query
+      local node = stage.node
+      for _, row in ipairs(has_forms(node.server) and finder.traced:trace(node).rows or {}) do
+         finder.answers[terms.field(row.value, node.sets_field)] = ("stage %d"):format(i - 1)
       end
    end
-   return setmetatable({ traced = traced, answers = answers, table_rows = table_rows }, Finder)
+   return finder
 end
 
 --- Give the nodes of stages `queried`, for the setting.

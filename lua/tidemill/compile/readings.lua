@@ -12,6 +12,7 @@
 ---     decimal_keys       ...and a key may be a decimal
 ---     decimal_sets       ...and so may a distinct value of events
 ---     column_keys        a key is a column of a table, and is compared as there
+---     column_values      the state is a table, whose columns have the forms of v2
 local editions = require "tidemill.api.editions"
 local formats = require "tidemill.api.formats"
 local inputs = require "tidemill.api.inputs"

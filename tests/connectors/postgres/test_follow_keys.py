@@ -2,7 +2,7 @@
 import pytest
 
 import oracle
-from followed import Database, Follower
+from followed import Follower
 from harness import check, check_equal, wait_until
 from keyed_tables import V2, VALUES, create_database, insert, types_that_can_reference
 
@@ -244,15 +244,3 @@ def test_a_move_loses_no_row_of_a_target_that_holds_both_forms_equal(place, kind
         job.save(body)
         job.run().exits(0)
         check_equal(db.one("SELECT count(*) FROM counts"), 40, job.edition)
-
-
-@pytest.mark.parametrize("span, is_changed", [("1 mon", True), ("36:00:00", True), ("2 days", False)])
-def test_a_move_keeps_no_count_of_events_whose_interval_gets_another_form(place, span, is_changed):
-    db = Database(f"CREATE TABLE t (n serial PRIMARY KEY, span interval DEFAULT '{span}')")
-    job = Follower(place, db, "")
-    for job.edition in ("tidemill", "tidemill.v2"):
-        job.save('db:table("t"):map_keys("span"):updates():running():count():updates():values()'
-                 ':to_files("out")')
-        db.run("INSERT INTO t DEFAULT VALUES")
-        err = job.run().exits(0).err
-    check_equal([job.lines("out")[-1], "or an interval" in err], [2, is_changed], err)

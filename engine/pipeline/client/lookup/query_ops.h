@@ -18,8 +18,10 @@ struct query_ops {
      *  @return also MILL_ELIMIT, without a message, if `lines` is full */
     int (*read)(const struct settings *settings, const atomic_bool *is_stopped,
                 struct buffer *lines, struct error *e);
-    /** Connect, and add the name and the type of each column of `query` whose values differ between
-     *  the editions. The query may be a lookup's. NULL: the kind has no setting `keeps_values`. */
+    /** Connect, and add three texts for each column whose values differ between the editions: its
+     *  name, its type, and when they differ: "" for always, "key", or "met" (queried_forms.h). The
+     *  columns are those of `relation`, whose key is named "#" too, or else of `query`, which may
+     *  be a lookup's. NULL: the kind has no setting `keeps_values`. */
     int (*list_reformed)(const struct settings *settings, struct texts *columns, struct error *e);
 };
 

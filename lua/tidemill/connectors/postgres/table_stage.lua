@@ -70,11 +70,11 @@ local function fields_read(followed, plan)
    return (("\n" .. table.concat(collections.sorted_keys(need), "\n") .. "\n"):gsub("%z", ""))
 end
 
---- A query with the columns of a table, whose types a move between editions needs.
+--- A table's name in SQL, with which a move between editions asks for its types.
 ---@param name string
 ---@return string
-local function query_of(name)
-   return ('TABLE "%s"'):format((name:gsub('"', '""'):gsub("%.", '"."', 1)))
+local function quoted(name)
+   return ('"%s"'):format((name:gsub('"', '""'):gsub("%.", '"."', 1)))
 end
 
 ---@param node table
@@ -93,7 +93,8 @@ function M.describe(node, plan)
          needs_time = node.event ~= nil, gives_versions = node.gives_versions,
          fields_read = fields_read(followed, plan),
          server = "postgres", url = source.url, password = source.password,
-         timeout = source.timeout, query = query_of(followed.name), has_forms_in_past = true,
+         timeout = source.timeout, relation = quoted(followed.name), has_forms_in_past = true,
+         may_lack_facts = not node.gives_versions, -- a release without facts had no such copy
       },
    }
 end
