@@ -1,5 +1,6 @@
 """What happens elsewhere in a database does not stop the changes of a table."""
 import contextlib
+import signal
 import threading
 
 import psycopg2
@@ -130,6 +131,66 @@ def test_a_start_with_a_script_that_reads_an_ignored_column_warns(place):
     job.save(total("row.bonus or -1"))
     job.run().exits(0).says("warning: .*reads a column that the stored rows of t lack")
     job.agrees("sums", "SELECT 5 n")
+
+
+LACK = "warning: .*reads a column that the stored rows of t lack"
+
+
+@pytest.mark.parametrize("change, options, warns", (
+    ("ALTER TABLE t ADD bonus int DEFAULT 5", None, True),
+    ("ALTER TABLE t RENAME spare TO bonus", None, True),
+    ("ALTER TABLE t ADD bonus int; UPDATE t SET bonus = 5", None, False),
+    ("ALTER TABLE t ADD bonus int DEFAULT 5", ("--reset-state", "t"), False)),
+    ids=("a default", "a rename", "no default", "a reset"))
+def test_a_start_warns_if_the_stored_rows_lack_a_column_after(place, change, options, warns):
+    db = Database("CREATE TABLE t (id int PRIMARY KEY, spare int); INSERT INTO t VALUES (1, 5)")
+    job = Follower(place, db, total("row.id"))
+    job.run().exits(0)
+    db.run(change)
+    job.save(total("row.bonus or -1"))
+    said = job.run(*options or ()).exits(0)
+    (said.says if warns else said.says_not)(LACK)
+    job.agrees("sums", "SELECT 5 n")
+
+
+def test_a_start_warns_of_more_names_in_columns_and_not_of_fewer(place):
+    def script(names, expression):
+        return total(expression).replace('"t"', f'"t", {{ columns = {{ {names} }} }}')
+    db = Database("""CREATE TABLE t (id int PRIMARY KEY, a int, b int);
+        INSERT INTO t VALUES (1, 2, 3)""")
+    job = Follower(place, db, script('"a"', "row.a"))
+    job.run().exits(0).says_not(LACK)
+    job.save(script('"a", "b"', "row.a + (row.b or 0)"))
+    job.run().exits(0).says(LACK)
+    job.save(script('"b"', "row.b"))
+    job.run().exits(0).says_not(LACK)
+    job.agrees("sums", "SELECT 3 n")
+
+
+def test_a_reload_during_a_failure_warns_if_the_stored_rows_lack_a_column(place):
+    db = Database("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 1)")
+    job = Follower(place, db, total("row.n"))
+    job.start().agrees("sums", "SELECT 1 n")
+    db.run("ALTER TABLE t DROP n, ADD bonus int DEFAULT 5")
+    job.running.wait_for_text("is gone")
+    job.reload(total("row.bonus or -1"))
+    job.running.wait_for_text("reads a column that the stored rows of t lack")
+    job.agrees("sums", "SELECT 5 n")
+
+
+def test_a_waiting_reload_holds_up_neither_batches_nor_a_stop(place, own_server):
+    db = Database(TABLES, own_server)
+    job = Follower(place, db, total("row.n"))
+    job.start().agrees("sums", "SELECT 45 n")
+    with open_transaction(db):
+        db.run("ALTER TABLE t ADD bonus int DEFAULT 5")
+        job.save(total("row.bonus or -1"))
+        reload = place.start("reload", "job")
+        wait_until(lambda: "waiting until t" in reload.out().decode(), "it waits")
+        db.run("INSERT INTO t VALUES (10, 10)")
+        job.agrees("sums", "SELECT 55 n")
+        job.running.signal(signal.SIGINT).wait().exits(0)
+        reload.wait()
 
 
 def test_a_script_that_passes_whole_rows_on_gets_a_new_column(place):

@@ -32,6 +32,8 @@ struct pg_table {
     struct pg_shape shape;
     const char *change;     /**< why rows that were read in the earlier shape are stale; or NULL */
     bool lacks_column_read; /**< the script has begun to read a column that its rows ignore */
+    bool has_new_name;      /**< the script names a column that it did not in the earlier shape */
+    bool lacks_name;        /**< and rows that were read in that shape may lack the column */
 };
 
 /** A connection, and what it has found out about its server. */

@@ -242,18 +242,34 @@ static struct pg_column *keep_name(const struct table_reading *r, uint16_t numbe
     return c;
 }
 
+static void note_new_name(const struct table_reading *r, const struct pg_column *c,
+                          struct slice name)
+{
+    OWNED char *text = memory_copy(name.data, name.size);
+    if (find_read(r->earlier, name) != 0 ||
+        (r->reads->fields != NULL && !has_name(r->reads->fields, text))) {
+        return;
+    }
+    bool is_lacking = c->number > r->earlier->last_column
+                          ? r->has_filled_column || r->earlier->ignores_columns
+                          : r->known_columns != r->earlier->columns;
+    r->table->has_new_name = true;
+    r->table->lacks_name = r->table->lacks_name || is_lacking;
+}
+
 /* Rows without a column that the script reads would spoil its results. */
 int pg_check_names_read(const struct table_reading *r, struct error *e)
 {
     const char *names = r->reads->names;
     struct pg_table *t = r->table;
     uint32_t count = 0;
-    for (struct slice name; t->wanted == NULL && next_name(&names, &name);) {
+    t->has_new_name = t->lacks_name = false;
+    for (struct slice name; next_name(&names, &name);) {
         if (find_read(&t->shape, name) != 0) {
             continue;
         }
         const struct pg_column *c = pg_layout_find(&t->layout, name);
-        uint16_t lost = c == NULL ? find_read(r->earlier, name) : 0;
+        uint16_t lost = c == NULL && t->wanted == NULL ? find_read(r->earlier, name) : 0;
         c = lost != 0 ? keep_name(r, lost, name) : c;
         if (c == NULL && lost != 0 && !t->may_lose_columns) {
             return error_set(
@@ -265,6 +281,7 @@ int pg_check_names_read(const struct table_reading *r, struct error *e)
         }
         if (c != NULL && count < PG_READ_COLUMNS_MAX) {
             t->shape.read[count++] = entry_of(name, c->number);
+            note_new_name(r, c, name);
         }
     }
     return 0;

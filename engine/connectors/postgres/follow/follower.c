@@ -178,6 +178,15 @@ static void report_ignored(const struct pg_follower *f, const struct pg_table *t
              f->thread.base.name, t->name);
 }
 
+/* A snapshot that was interrupted has stored its shape, but only a part of the rows has it. */
+static bool lacks_column(const struct pg_follower *f, uint32_t table)
+{
+    const struct pg_table *t = &f->tables[table];
+    const struct pg_table_position *known = &f->position.tables[table];
+    bool was_interrupted = !known->is_complete && !f->has_old_rows[table] && !t->may_lose_columns;
+    return known->generation != 0 && (t->lacks_name || (t->has_new_name && was_interrupted));
+}
+
 static void report_lack(const struct pg_follower *f, const struct pg_table *t)
 {
     OWNED char *text = text_format(
@@ -231,7 +240,7 @@ int pg_follower_read_catalog(struct pg_follower *f, struct error *e)
                                  known->is_complete != 0};
         rc = pg_table_read(&f->catalog, t, &known->shape, &reads, e);
         rc = rc == 0 ? write_facts(f, i, e) : rc;
-        if (rc == 0 && t->lacks_column_read && asked == f->checked) {
+        if (rc == 0 && (lacks_column(f, i) || (t->lacks_column_read && asked == f->checked))) {
             report_lack(f, t);
         }
         if (rc == 0 && t->change != NULL) {

@@ -6,6 +6,7 @@
 #include "base/lock.h"
 #include "base/text.h"
 #include "connectors/postgres/follow/follower.h"
+#include "pipeline/data/doubts.h"
 #include "pipeline/flow/graph.h"
 #include "pipeline/source/received/receiver_source.h"
 
@@ -76,26 +77,43 @@ static void ask_for_check(struct pg_follower *f, const struct receiver_wait *w)
     f->next.asked++;
 }
 
-static int await_table(const struct receiver *x, const char *table, int64_t waited_ms,
+static uint64_t read_fresh_at(struct pg_follower *f, uint32_t table)
+{
+    LOCKED(&f->thread.lock);
+    return f->next.fresh_at[table];
+}
+
+/* Once the table is in the log, a batch must still commit it, and a batch may be long. */
+static int await_table(struct pg_follower *f, uint32_t index, const struct receiver_wait *w,
                        struct error *e)
 {
-    if (waited_ms < SNAPSHOT_WAIT_MS) {
+    const struct receiver *x = &f->thread.base;
+    const char *table = pg_table_of(&x->settings, index).name;
+    bool is_read = read_fresh_at(f, index) != UINT64_MAX;
+    int64_t batches_ms = is_read ? 2 * (int64_t)w->before->options.batch_ms : 0;
+    if (w->waited_ms < SNAPSHOT_WAIT_MS + batches_ms) {
         (void)error_set(e, MILL_EREFUSED, "waiting until %s has been read again", table);
         return 1;
     }
     if (!settings_flag(&x->settings, "guards_position")) {
+        OWNED char *text = text_format(
+            "%s: a reload could not wait until %s was read again. The script may see nil for a new "
+            "column until then, and events and appended rows keep such results",
+            x->name, table);
+        doubts_note(text, "%s", text);
         return 0;
+    }
+    if (is_read) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s has been read again, but until a batch has taken its rows the script "
+                         "would see nil for a new column. Resume the job if it is paused, and "
+                         "reload when it has caught up",
+                         table);
     }
     return error_set(e, MILL_EREFUSED,
                      "%s is still being read again, and until then the script would see nil for a "
                      "new column. Reload when the log says \"has read %s\"",
                      table, table);
-}
-
-static bool is_fresh(struct pg_follower *f, uint32_t table)
-{
-    LOCKED(&f->thread.lock);
-    return f->next.fresh_at[table] <= receiver_source_committed(pg_source(f));
 }
 
 static bool has_checked(struct pg_follower *f)
@@ -111,20 +129,20 @@ int pg_await_reload(struct receiver *x, const struct receiver_wait *w, struct er
     /* This is read first: the thread sets fresh_at before it answers or copies. */
     bool is_settled = f->is_copying || (w->waited_ms > 0 && has_checked(f));
     bool needs_check = false;
-    const char *stale = NULL;
+    uint32_t stale = UINT32_MAX;
     for (uint32_t i = 0; i < f->table_count && f->failures == 0; i++) {
         const char *table = pg_table_of(&x->settings, i).name;
         OWNED char *copy = text_format("%s %s", x->name, table);
         if (needs_more(w, copy)) {
             needs_check = true;
-            stale = is_fresh(f, i) ? stale : table;
+            stale = read_fresh_at(f, i) <= receiver_source_committed(x->source) ? stale : i;
         }
     }
     if (needs_check && w->waited_ms == 0) {
         ask_for_check(f, w);
     }
-    if (stale != NULL) {
-        return await_table(x, stale, w->waited_ms, e);
+    if (stale != UINT32_MAX) {
+        return await_table(f, stale, w, e);
     }
     return needs_check && !is_settled && w->waited_ms < CHECK_WAIT_MS;
 }

@@ -121,6 +121,7 @@ static int attempt(struct pg_follower *f, struct error *e)
     f->writer.has_bytes = *f->catalog.charset.name != '\0' && !f->writer.has_escapes;
     while (rc == 0) {
         rc = run_sender(f, e);
+        pg_follower_take_news(f); /* of a reload during a snapshot */
     }
     pg_catalog_close(&f->catalog);
     return rc;

@@ -255,6 +255,9 @@ int pg_take_snapshot(struct pg_follower *f, const struct pg_sender *sender, stru
         if (is_its_turn && !f->position.tables[i].is_complete) {
             rc = lock_and_copy(f, sender, i, &before[i], e);
         }
+        if (rc == 0) {
+            pg_follower_answer(f);
+        }
     }
     f->is_copying = false;
     figures_notice(&pg_source(f)->figures, "");
