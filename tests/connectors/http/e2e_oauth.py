@@ -123,7 +123,18 @@ def files_with(place, text):
     return [p for p in place.folder.rglob("*") if p.is_file() and text.encode() in p.read_bytes()]
 
 
-def test_a_link_is_stored_without_its_token_and_gets_the_next_one(place):
+LINKED = """job:from(mill.connector { name = "linked", options = { url = "url", login = "table" },
+   read = function(o, link, net, give)
+      local answer = net.http { url = o.url .. (link or ""), oauth = LOGIN }
+      local following = (answer.headers.link or ""):match("<(.*)>")
+      if not following then return net.sleep("1s") end
+      give(mill.json.decode(answer.body), following)
+   end }, { %s }):to_files("out")"""
+
+
+@contextlib.contextmanager
+def linking_api():
+    """Its links have the newest token. The page `last` has no link."""
     def answer(request):
         if request.path == "/token":
             tokens.append(f"token/{len(tokens)}+{TOKEN[:20]}")
@@ -133,16 +144,53 @@ def test_a_link_is_stored_without_its_token_and_gets_the_next_one(place):
             return request.answer(400, "the token has expired")
         page = int(query.get("p", ["1"])[0])
         link = "<?" + urllib.parse.urlencode({"p": page + 1, "access_token": tokens[-1]})
-        request.answer(200, f'[{{"id":{page}}}]', Link=f"{link}>; rel=next" * (page < last))
+        request.answer(200, f'[{{"id":{page}}}]', Link=f"{link}>; rel=next" * (page < api.last))
 
     tokens = []
     with serve(answer) as api:
-        job = job_of(place, api, "poll_http", "s3cret-word")
-        for last in (2, 4):
-            job.once().exits(0).says_not("warning")
+        api.tokens, api.last = tokens, 2
+        yield api
+
+
+def linked_job(place, api, login):
+    job = job_of(place, api, "poll_http", "s3cret-word", LINKED.replace("LOGIN", login))
+    script = (place / "job.lua").read_text()
+    place.write("job.lua", script.replace("oauth = {\n", "login = {\n"))
+    return job
+
+
+@pytest.mark.parametrize("is_own", (False, True), ids=("poll_http", "an option of another name"))
+def test_a_link_is_stored_without_its_token_and_gets_the_next_one(place, is_own):
+    with linking_api() as api:
+        job = (linked_job(place, api, "o.login") if is_own
+               else job_of(place, api, "poll_http", "s3cret-word"))
+        for api.last in (2, 4 + is_own):
+            job.once("--allow", "net").exits(0).says_not("warning")
     check_equal([json.loads(line)["id"] for line in oracle.part_bytes(place / "out").splitlines()],
                 [1, 2, 3, 4], "the records")
-    check_equal((len(tokens), files_with(place, TOKEN[:20])), (2, []), "tokens, and files with one")
+    check_equal((len(api.tokens), files_with(place, TOKEN[:20])), (2, []),
+                "tokens, and files with one")
+
+
+def test_a_token_in_a_position_is_named_if_no_option_has_its_login(place):
+    with linking_api() as api:
+        job = linked_job(place, api, 'mill.pick(o.login, "token.endpoint.url", "client.id", '
+                         '"client.secret")')
+        job.once("--allow", "net").exits(0).says("warning: .*the position has an OAuth token")
+
+
+def test_a_connector_parses_a_refusal_that_has_a_secret_of_its_options(place):
+    with serve(lambda request: request.answer(409, '{"account":123456789012}')) as api:
+        job = Connected(place, f"""job:from(mill.connector {{ name = "own",
+           options = {{ account = "secret" }},
+           read = function(o, position, net, give)
+              if position then return end
+              local body = net.http {{ url = "{api.url}", accept = {{ 409 }} }}.body
+              local is_own = mill.json.decode(body).account == tonumber(o.account)
+              give({{ {{ is_own = is_own, said = net.mask(body) }} }}, 1)
+           end }}, {{ account = mill.secret("S") }}):to_stdout()""", S="123456789012")
+        said = job.once("--allow", "net").exits(0)
+    check_equal(json.loads(said.out), {"is_own": True, "said": '{"account":***}'}, "the record")
 
 
 FAILING = 'job:poll_http { %s }:map(function(e) error("bad " .. e.seen) end):to_stdout()'
@@ -172,3 +220,11 @@ def test_a_secret_that_is_too_short_to_hide_in_a_position_is_named(place):
                         ':to_stdout()', S="x7z")
         said = job.once().exits(0).says(r"secret:S\}, which is too short to hide")
     check_equal(json.loads(said.out), {"pin": "x7z"}, "the record")
+
+
+def test_a_secret_is_hidden_before_a_refusal_of_influxdb_is_shortened(place):
+    with serve(lambda request: request.answer(401, " " * 385 + TOKEN[:40])) as api:
+        job = Connected(place, f"""job:queue_stream({{ {{ {{ n = 1 }} }} }}):to_influxdb {{
+           url = "{api.url}", bucket = "b", measurement = "m", token = mill.secret("S") }}""",
+                        S=TOKEN[:40])
+        job.once().says(r"answers 401: \*\*\*").says_not(TOKEN[:12])

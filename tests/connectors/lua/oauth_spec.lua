@@ -21,7 +21,7 @@ describe("the tokens of a session", function()
    it("are the last two that are long enough to hide", function()
       local session = session_that_gets()
       for _, token in ipairs { "token-01", "token-02", "token-03", "token-03", "t4" } do
-         oauth.note(session, {}, token)
+         oauth.note(session, oauth.client_of(session.o), token)
       end
       assert.same({ "token-02", "token-03" }, tokens_of(session))
    end)

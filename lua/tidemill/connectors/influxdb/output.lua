@@ -39,10 +39,12 @@ local function post(o, net, body, accept)
    })
 end
 
+---@param net table
 ---@param answer table
 ---@return string
-local function describe(answer)
-   return ("the server answers %d: %s"):format(answer.status, mill.trim(answer.body:sub(1, 400)))
+local function describe(net, answer)
+   local said = mill.trim(net.mask(answer.body):sub(1, 400))
+   return ("the server answers %d: %s"):format(answer.status, said)
 end
 
 --- An empty write checks the login and the database. Version 2 answers it with 400.
@@ -50,7 +52,7 @@ end
 ---@param net table
 local function open(o, net)
    local answer = post(o, net, "", { 400, 401, 403, 404 })
-   if answer.status > 400 then net.fail(describe(answer)) end
+   if answer.status > 400 then net.fail(describe(net, answer)) end
    local is_influxdb = answer.headers["x-influxdb-build"] ~= nil
    if not o.is_victoria and not is_influxdb and answer.headers["x-server-hostname"] then
       net.fail("the server is VictoriaMetrics, which escapes text differently; use "
@@ -81,9 +83,9 @@ local function write(o, net, batch, points, first, last)
    if first > last then return true end
    local answer = post(o, net, table.concat(points, "\n", first, last), { 400, 413, 422 })
    if first == last and is_at_fault(answer) then
-      batch:refuse(first, describe(answer))
+      batch:refuse(first, describe(net, answer))
    elseif answer.status >= 300 then
-      batch:reject(describe(answer))
+      batch:reject(describe(net, answer))
       return false
    else
       for i = first, last do batch:confirm(i) end
@@ -108,7 +110,7 @@ local function run(o, net, statement)
    })
    local result = answer.status == 200 and (mill.json.decode(answer.body).results or {})[1]
    if result and not result.error then return result end
-   return nil, describe(answer)
+   return nil, describe(net, answer)
 end
 
 ---@param o table

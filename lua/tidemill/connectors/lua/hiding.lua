@@ -131,16 +131,12 @@ function M.mask(text, values)
    return table.concat(parts) .. text:sub(copied + 1)
 end
 
---- Hide only what is too long to be in a text by chance, and keep all the rest.
+--- Like M.mask, but nothing is cut off.
 ---@param text string
 ---@param values table<string, string> by reference
 ---@return string
-function M.mask_long(text, values)
-   local long = {}
-   for reference, value in pairs(values) do
-      if #value >= BYTES_MIN then long[reference] = value end
-   end
-   return M.mask(text, long) .. text:sub(MESSAGE_BYTES_MAX + 1)
+function M.mask_whole(text, values)
+   return M.mask(text, values) .. text:sub(MESSAGE_BYTES_MAX + 1)
 end
 
 -- --- codings ---

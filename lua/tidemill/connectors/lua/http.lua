@@ -115,15 +115,16 @@ local function check_json(session, body)
    end
 end
 
---- A connector may quote a part of a refusal, in which half a secret could no longer be found.
+--- A connector may quote a part of a refusal, in which half a token could no longer be found.
+--- The secrets of the options stay: one may be an id or a word that the connector looks for.
 ---@param session tidemill.ConnectorSession
 ---@param request table
 ---@param response table
-local function take_secrets_out(session, request, response)
+local function take_tokens_out(session, request, response)
    oauth.note(session, request, response.token)
    response.token = nil
-   if response.status >= 400 then
-      response.body = hiding.mask_long(response.body, session:hidden())
+   if response.status >= 400 and request.oauth then
+      response.body = hiding.mask_whole(response.body, session.tokens)
    end
 end
 
@@ -139,7 +140,7 @@ return function(session, given)
       request.is_sent_once = true -- only the mark can tell whether a repeat is due
    end
    local response = session:must("net.http", "http", request)
-   take_secrets_out(session, request, response)
+   take_tokens_out(session, request, response)
    session.retry_after_ms = response.retry_after_ms
    if is_accepted(response.status, given.accept) then return response end
    local said = session:mask(response.body):sub(1, EXCERPT_BYTES):gsub("%c+", " "):gsub(" $", "")

@@ -90,6 +90,7 @@ return function(session)
    function net.http(given) return (http(session, given)) end
    function net.tcp(given) return (connect(session, given)) end
    function net.query(given) return (query(session, given)) end
+   function net.mask(text) return (session:mask(tostring(text))) end
    function net.now() return (session:must("net.now", "now", {})) end
    function net.sleep(duration) session:sleep(arguments.duration("net.sleep", duration)) end
    function net.count(name, n) report(session, "net.count", { name = name, value = n or 1 }) end

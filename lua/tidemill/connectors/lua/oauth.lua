@@ -25,13 +25,43 @@ function M.client_of(given)
    return client
 end
 
+--- After a restart, only an option tells where to get a token: `oauth`, or the only other login.
+---@param o table
+---@return table? login
+local function login_of(o)
+   local logins = {}
+   for name, value in pairs(o) do
+      if type(value) == "table" and rawget(value, NAMES[1]) then
+         if name == "oauth" then return value end
+         logins[#logins + 1] = value
+      end
+   end
+   return #logins == 1 and logins[1] or nil
+end
+
+---@param client table
+---@param login table?
+---@return boolean
+local function is_of_login(client, login)
+   if not login then return false end
+   for i, name in ipairs(NAMES) do
+      local value = type(login[name]) == "string" and credentials.literal(login[name]) or ""
+      if client.oauth[i] ~= value then return false end
+   end
+   return true
+end
+
 ---@param session tidemill.ConnectorSession
 ---@param client table
 ---@param token string?
 function M.note(session, client, token)
    local tokens = session.tokens
    if not token or #token < BYTES_MIN then return end
-   session.oauth_client = client
+   if is_of_login(client, login_of(session.o)) then
+      session.oauth_client = client
+   else
+      session.has_other_login = true
+   end
    if token ~= tokens[CURRENT] then tokens[CURRENT], tokens[PREVIOUS] = token, tokens[CURRENT] end
 end
 
@@ -43,8 +73,10 @@ function M.is_token(reference) return reference == CURRENT or reference == PREVI
 ---@param session tidemill.ConnectorSession
 ---@return string
 function M.renew(session)
-   if not session.o.oauth then return "" end -- the script no longer logs in that way
-   local client = session.oauth_client or M.client_of(session.o)
+   local o, login = session.o, login_of(session.o)
+   if not login then return "" end -- the script no longer logs in that way
+   local client = session.oauth_client or M.client_of { oauth = login, ca_file = o.ca_file,
+      certificate_file = o.certificate_file, key_file = o.key_file }
    local token = session:must("net.http", "token", client)
    M.note(session, client, token)
    return token

@@ -25,6 +25,8 @@ local HAS_SECRET = "the server repeats %s in its records, so the data directory 
    .. "may get it; if it is a password or a token, send it in a header"
 local TOO_SHORT = "the position has a word that equals %s, which is too short to hide, so the "
    .. "data directory has it; use a secret of at least 8 bytes"
+local HAS_TOKEN = "the position has an OAuth token, so the data directory has it too; declare the "
+   .. "option `oauth`, and pass it to net.http unchanged, or take the token out of the position"
 local INPUT_ENDED = "the input has ended"
 
 ---@class tidemill.ConnectorSession: table
@@ -32,6 +34,7 @@ local INPUT_ENDED = "the input has ended"
 ---@field secrets table<string, string> by reference
 ---@field tokens table<string, string> likewise, of OAuth (oauth.lua)
 ---@field oauth_client table? the request that has got the newest token
+---@field has_other_login boolean? a token is of a login that no option has, so it cannot be renewed
 ---@field position string? as hiding.hide leaves it
 ---@field keeper tidemill.PositionKeeper? of the job's position; a test has none
 ---@field resets integer sockets from before a reset are closed
@@ -143,8 +146,10 @@ function Session:position_text(position)
       self.has_short_secret = true
       self.net.warn("secrets_in_positions", TOO_SHORT:format(short))
    end
-   -- After a restart, only the option `oauth` tells where to get a token.
-   text = hiding.hide(text, self.o.oauth and self:hidden() or self.secrets)
+   if self.has_other_login and hiding.hide(text, self.tokens) ~= text then
+      self.net.warn("secrets_in_positions", HAS_TOKEN)
+   end
+   text = hiding.hide(text, self.has_other_login and self.secrets or self:hidden())
    if #text > POSITION_BYTES_MAX then
       options.fail("give: the position has %d bytes as JSON; the limit is 60 KiB", #text)
    end
