@@ -31,6 +31,7 @@
 ---                make_writer does that, and gets `tools.deletes`
 ---     way_to_key  what to do so that the target can delete a record, for the warning
 ---     shows_versions  the target is a history: it gets each new version, and no withdrawal
+local collections = require "tidemill.values.collections"
 local options = require "tidemill.api.options"
 local rooms = require "tidemill.api.rooms"
 local row_time = require "tidemill.api.row_time"
@@ -39,13 +40,19 @@ local M = {}
 
 local OPTIONS_DEPTH = 3 -- as in { partition_by = { { day = f } } }
 
---- Add the functions among the arguments of a method, and in their tables of options.
+--- Add the functions among the arguments of a method, and in their tables of options. Each worker
+--- must find them in the same order.
 ---@param found function[]
 ---@param given table
 ---@param depth integer
 ---@return function[] found
 local function add_functions(found, given, depth)
-   for _, v in next, given do
+   local by_name = {}
+   for key, v in next, given do
+      if type(key) == "string" or type(key) == "number" then by_name[type(key) .. key] = v end
+   end
+   for _, name in ipairs(collections.sorted_keys(by_name)) do
+      local v = by_name[name]
       if type(v) == "function" then found[#found + 1] = v end
       if type(v) == "table" and not getmetatable(v) and depth > 0 then
          add_functions(found, v, depth - 1)
