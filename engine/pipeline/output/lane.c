@@ -299,10 +299,14 @@ bool lane_failed(struct lane *l, const struct error *e, int64_t now_us)
         l->take_max = TAKE_COUNT_MAX;
         return true;
     }
+    uint64_t sent_rows = l->remote != NULL ? row_counts_read(&l->remote->counts).sent : 0;
+    l->failed.doublings =
+        l->failures > 0 && sent_rows == l->failed.sent_rows ? l->failed.doublings + 1 : 0;
+    l->failed.sent_rows = sent_rows;
     l->down_since_us = l->failures++ == 0 ? now_us : l->down_since_us;
     l->is_resting = true;
-    l->failed_epoch = l->head != NULL ? l->head->manifest.epoch : 0;
-    l->failed_output = l->head != NULL ? l->head->manifest.output : l->number;
+    l->failed.epoch = l->head != NULL ? l->head->manifest.epoch : 0;
+    l->failed.output = l->head != NULL ? l->head->manifest.output : l->number;
     size_t size = utf8_cut(slice_of(e->message), sizeof l->reason - 1);
     memcpy(l->reason, e->message, size);
     l->reason[size] = '\0';

@@ -46,6 +46,14 @@ struct lane_warning {
     int64_t time_us;
 };
 
+/** A lane's last failure. */
+struct lane_failure {
+    uint64_t epoch;     /**< of the oldest manifest; or 0 */
+    uint16_t output;    /**< of that manifest */
+    uint64_t sent_rows; /**< that the target had taken by then */
+    uint32_t doublings; /**< of the pause: earlier failures since the target last took a row */
+};
+
 /** See output/round.h. */
 struct lane_round {
     uint64_t passed; /**< manifests, in this round */
@@ -103,10 +111,9 @@ struct lane {
     bool has_connected;     /**< at least once */
     bool is_resting;        /**< after a failure, until publisher_wake */
     uint32_t failures;      /**< in a row */
-    uint64_t failed_epoch;  /**< of the oldest manifest at the last failure; or 0 */
-    uint16_t failed_output; /**< the output of that manifest */
     int64_t down_since_us;  /**< when the first of these failures happened */
     atomic_bool is_stopped; /**< tells the remote to end its current attempt */
+    struct lane_failure failed;
     char reason[BACKLOG_REASON_BYTES];
 
     struct lane_notes notes;

@@ -39,7 +39,7 @@ static void advise(const struct job *job, const struct lane *l, uint64_t epoch, 
     if (!is_about_rows || is_connecting || epoch == 0) {
         return;
     }
-    OWNED char *name = job_output_name(job, l->failed_output);
+    OWNED char *name = job_output_name(job, l->failed.output);
     OWNED char *override =
         name == NULL ? text_format("%" PRIu64, epoch) : text_format("%s=%" PRIu64, name, epoch);
     if (e->code == MILL_EFAILED) {
@@ -60,7 +60,7 @@ static void advise(const struct job *job, const struct lane *l, uint64_t epoch, 
 static int64_t judge_function(const struct job *job, const struct lane *l, const struct error *e)
 {
     if (l->failures < ATTEMPTS_MAX) {
-        log_warn("batch %" PRIu64 ": %s; trying again", l->failed_epoch, e->message);
+        log_warn("batch %" PRIu64 ": %s; trying again", l->failed.epoch, e->message);
         uint32_t doublings = 2 * (l->failures - 1); /* each wait is four times as long */
         return backoff_ms(FIRST_WAIT_MS, LONG_WAIT_MS, doublings, backoff_random());
     }
@@ -104,7 +104,7 @@ int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bo
 {
     bool is_refused = l->remote != NULL && l->remote->is_refused;
     if (e->code == MILL_EDOWN) { /* the output has logged this */
-        return wait_clock_backoff_ms(DOWN_WAIT_MS_MIN, DOWN_WAIT_MS_MAX, l->failures - 1);
+        return wait_clock_backoff_ms(DOWN_WAIT_MS_MIN, DOWN_WAIT_MS_MAX, l->failed.doublings);
     }
     if (error_is_fatal(e->code) || is_refused || publishing_failure_check_folder(job->data, e)) {
         return -1;
@@ -121,7 +121,7 @@ int64_t publishing_failure_judge(const struct job *job, const struct lane *l, bo
     if (wait_ms >= 0) {
         return wait_ms;
     }
-    advise(job, l, l->failed_epoch, e);
+    advise(job, l, l->failed.epoch, e);
     /* Nobody reads standard output any more, or the job ends. */
     if (!is_patient || e->code == MILL_EPIPE || e->code == MILL_ESTOPPED) {
         return -1;

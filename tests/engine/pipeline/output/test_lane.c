@@ -273,7 +273,7 @@ static void rejected_rows_come_down_to_their_batch(void **state)
     x.servers[0].is_down = false;
     x.servers[0].rejects = 177;
     assert_int_equal(drain(&x, 0), MILL_EREJECTED);
-    assert_int_equal(x.p.lanes[0]->failed_epoch, 177);
+    assert_int_equal(x.p.lanes[0]->failed.epoch, 177);
     assert_int_equal(x.servers[0].rows, 176);
     stop(&x);
 }
@@ -344,6 +344,23 @@ static void each_row_arrives_once_or_is_counted(void **state)
     assert_true(dropped > 0);
 }
 
+static void the_pause_grows_only_while_the_target_takes_no_row(void **state)
+{
+    (void)state;
+    struct graph_output graph = {.target = "t"};
+    struct remote remote = {.base = {.ops = &output_to_redis, .graph = &graph}};
+    struct lane *l = lane_create(slice_of("t"), 1, &remote);
+    const struct error down = {.code = MILL_EDOWN};
+    const uint64_t taken[] = {9, 0, 0, 9, 0};
+    const uint32_t doublings[] = {0, 1, 2, 0, 1};
+    for (size_t i = 0; i < sizeof taken / sizeof *taken; i++) {
+        row_counts_add_sent(&remote.counts, &graph, taken[i]);
+        assert_false(lane_failed(l, &down, 1));
+        assert_int_equal(l->failed.doublings, doublings[i]);
+    }
+    lane_destroy(l);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, output_world_begin, output_world_end)
 
 TEST_SUITE()
@@ -356,6 +373,7 @@ TEST_SUITE()
         TEST(rejected_rows_come_down_to_their_batch),
         TEST(assume_published_leaves_out_no_rows_that_were_never_sent),
         TEST(each_row_arrives_once_or_is_counted),
+        TEST(the_pause_grows_only_while_the_target_takes_no_row),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
