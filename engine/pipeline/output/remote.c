@@ -216,7 +216,10 @@ static void report_replacement(const struct remote *r, enum override_kind overri
                  "give the output a new, empty target",
                  g->label, g->target, epoch);
     }
-    if (override == OVERRIDE_PUBLISH_AGAIN && g->has_current_rows && r->mark.epoch < epoch) {
+    /* Rows may outlive their mark, but an older mark is that of an older copy. */
+    bool lacks_rows = override == OVERRIDE_PUBLISH_AGAIN ||
+                      (override == OVERRIDE_ASSUME_PUBLISHED && r->mark.epoch > 0);
+    if (lacks_rows && g->has_current_rows && r->mark.epoch < epoch) {
         OWNED char *topic = text_format("%s lacks rows", g->target);
         doubts_note(topic,
                     "%s: %s lacks rows that it got up to batch %" PRIu64 ", and gets them only "

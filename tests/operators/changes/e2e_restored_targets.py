@@ -39,3 +39,15 @@ def test_a_table_that_has_lost_its_rows_is_reported(place):
         file.unlink()
     said = place.run("run", "--once", "--publish-again", "sqlite:first", "job.lua").exits(0)
     said.says("sqlite:first lacks rows", "a new, empty target").says_not("has no effect")
+
+
+def test_a_table_from_an_older_copy_is_reported_although_its_rows_are_assumed(place):
+    jobs.script(place, JOB % "first")
+    place.write("in/1.json", "")
+    move(place, 1, "DK")
+    with closing(sqlite3.connect(place / "out.db")) as db, closing(sqlite3.connect(":memory:")) as copy:
+        db.backup(copy)
+        move(place, 1, "SE")
+        copy.backup(db)
+    said = place.run("run", "--once", "--assume-published", "sqlite:first", "job.lua").exits(0)
+    said.says("sqlite:first lacks rows", "a new, empty target")
