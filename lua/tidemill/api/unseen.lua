@@ -30,6 +30,7 @@ local DEPTH_MAX, PATHS_MAX = 4, 2000 -- of the search for what was meant
 ---@field takes_paths boolean? a name with dots leads through objects and lists
 ---@field advice (fun(guess: string?): string)? the end of the warning
 ---@field is_in_loop boolean? see tidemill.Watch
+---@field most integer? see M.watch
 
 ---@class tidemill.Watch
 ---@field is_open boolean false once the name has occurred, or has been missed often enough
@@ -186,7 +187,7 @@ end
 ---@param about tidemill.UnseenName
 ---@return tidemill.Watch
 function M.name(about)
-   local watch = M.watch(describe(about, nil))
+   local watch = M.watch(describe(about, nil), about.most)
    watch.about, watch.is_in_loop = about, about.is_in_loop
    return watch
 end

@@ -15,6 +15,7 @@ local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
 local letter_case = require "tidemill.compile.key_types.letter_case"
 local lineage = require "tidemill.compile.lineage"
+local misspelt = require "tidemill.compile.key_types.misspelt"
 local numbers = require "tidemill.values.numbers"
 local origins = require "tidemill.compile.key_types.origins"
 local records = require "tidemill.values.records"
@@ -340,8 +341,13 @@ end
 ---@param linker table
 ---@return table made
 local function link_doubts(linker)
-   local list = linker.plan.case_doubts
-   return { warn = following_facts(linker, function(of) letter_case.warn(list, of) end) }
+   local function warn_of_columns(facts_of)
+      letter_case.warn(linker.plan.case_doubts, facts_of)
+      for _, node in ipairs(misspelt.find_tables(linker.plan)) do
+         misspelt.warn(node, facts_of(node))
+      end
+   end
+   return { warn = following_facts(linker, warn_of_columns) }
 end
 
 --- Make the function that makes the equal values of a `distinct` the same.
@@ -377,12 +383,13 @@ local function write_before(w, node, make, field)
    return f
 end
 
---- Write the warnings about the case of columns. Whichever loop first knows their types gives them.
+--- Write the warnings about columns. Whichever loop first knows their names and types gives them.
 ---@param w table
 ---@param plan table
 function M.write_doubts(w, plan)
    local first = (plan.case_doubts or {})[1]
-   if first then write_before(w, first.column.node, link_doubts, "warn") end
+   local node = first and first.column.node or misspelt.find_tables(plan)[1]
+   if node then write_before(w, node, link_doubts, "warn") end
 end
 
 --- Write the code that passes a variable through a function of `link`, if there is one at present.

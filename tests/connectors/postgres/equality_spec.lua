@@ -26,6 +26,16 @@ it("blanks count against text, but not against varchar", function()
       { converted("a ", "varchar", "bpchar"), converted("a ", "text", "bpchar") })
 end)
 
+it("a text meets a uuid in each spelling that the server reads", function()
+   local uuid = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
+   for _, text in ipairs { uuid:upper(), "{" .. uuid .. "}", "A0EEBC999C0B4EF8BB6D6BB9BD380A11",
+      "a0ee-bc99-9c0b-4ef8-bb6d-6bb9-bd38-0a11" } do
+      assert.same(uuid, converted(text, "text", "uuid"))
+   end
+   assert.same(("G"):rep(32), converted(("G"):rep(32), "text", "uuid"))
+   assert.is_nil((equality.converter(type_of("uuid", "text"), type_of("uuid"), true)))
+end)
+
 it("a local time is in the server's zone", function()
    assert.same("2024-05-01T00:00:00", converted("2024-05-01", "date", "timestamp"))
    assert.same("2024-04-30T22:00:00.25+00:00",

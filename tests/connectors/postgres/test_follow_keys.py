@@ -244,3 +244,25 @@ def test_a_move_loses_no_row_of_a_target_that_holds_both_forms_equal(place, kind
         job.save(body)
         job.run().exits(0)
         check_equal(db.one("SELECT count(*) FROM counts"), 40, job.edition)
+
+
+@pytest.mark.parametrize("steps, warns", [
+    ('filter(|_, r| -> r.noet ~= "a"):map_keys("n"):running():count()', True),
+    ('join(db:table("t"), { on = "n", as = "u" }):map_values(|r| -> r.u.nots or r.n)', True),
+    ('join(db:table("t"), { on = "n", as = "notes" }):map_values(|r| -> r.notes.note)', False),
+    ('map_values(|r| -> { notes = r.note }):filter(|_, r| -> r.notes):map_values("notes")', False),
+], ids=range(4))
+def test_the_job_warns_of_a_misspelt_column_in_a_function(place, steps, warns):
+    job = V2(place, create_database(VISITS), f'db:table("t"):{steps}:changes():to_files("out")')
+    err = job.run().exits(0).err
+    check_equal('which the script reads; did you mean "note"?' in err, warns, err)
+
+
+def test_a_text_in_capitals_joins_its_uuid(place):
+    db = create_database("""CREATE TABLE a (n serial PRIMARY KEY, u text);
+        CREATE TABLE b (id uuid PRIMARY KEY, n serial);
+        INSERT INTO b SELECT md5(i::text)::uuid FROM generate_series(1, 9) i;
+        INSERT INTO a (u) SELECT unnest(ARRAY[upper(id::text), '{' || id || '}', md5(n::text)]) FROM b""")
+    job = V2(place, db, f'db:table("a"):map_keys("u"):join(db:table("b")):{PAIR}:to_files("out")')
+    job.run().exits(0)
+    job.agrees("out", "SELECT a.n AS child, b.n AS parent FROM a JOIN b ON u::uuid = id")

@@ -55,6 +55,21 @@ local function of_texts(has)
    end
 end
 
+local DASH = ("-"):byte()
+local UUID_GROUPS = ("^(%s)(%s)(%s)(%s)(%s)$")
+   :format(("%x"):rep(8), ("%x"):rep(4), ("%x"):rep(4), ("%x"):rep(4), ("%x"):rep(12))
+
+--- A UUID as the server writes it. The server also reads capitals, braces, and fewer dashes.
+---@param text string
+---@return string
+local function as_uuid(text)
+   if #text == 36 and text:byte(9) == DASH and text:byte(24) == DASH then return text:lower() end
+   if #text < 32 or #text > 41 then return text end
+   local digits = (text:match("^{(.*)}$") or text):gsub("%-", "")
+   local uuid, count = digits:gsub(UUID_GROUPS, "%1-%2-%3-%4-%5")
+   return count == 1 and uuid:lower() or text
+end
+
 -- Times
 
 ---@param text string
@@ -253,8 +268,11 @@ end
 ---@return string? doubt
 function M.converter(all, own, is_v2)
    local has, has_array = read_types(all.names)
-   local convert = choose(has, (read_types(own.names)))
+   local own_has = read_types(own.names)
+   local convert = choose(has, own_has)
    if not is_v2 then return nil, doubt_first_edition(has, convert ~= nil) or find_doubt(has) end
+   local is_uuid = own_has.uuid and not own.is_open and not next(own_has, next(own_has))
+   convert = convert or has.uuid and not is_uuid and for_strings(as_uuid) or nil
    return has_array and for_elements(convert) or convert, find_doubt(has)
 end
 
