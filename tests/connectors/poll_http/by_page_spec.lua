@@ -105,6 +105,52 @@ it("does not read changed records again that have no name, and are in order of t
    assert.same({ 41, {} }, { #run.records, run.warnings })
 end)
 
+it("does not search early pages for records without a name, and says if one comes again", function()
+   local list = numbered(41)
+   local run = run_of(list, 5)
+   run:live(run.api.now + 60000)
+   list[2], list[41] = '{"n":-2}', '{"n":-41}'
+   run:live(run.api.now + 2000000)
+   assert.same({ 42, list[41], {} }, { #run.records, run.records[42], run.warnings })
+   list[35] = '{"n":-35}'
+   assert.equal(list[35], run:once())
+   assert.matches("set key", run.warnings.shifted_pages)
+end)
+
+--- A list whose records have the ids from `first` to `last`.
+local function refill(list, first, last, step)
+   for i = #list, 1, -1 do list[i] = nil end
+   for id = first, last, step or 1 do list[#list + 1] = ('{"id":%d}'):format(id) end
+   return list
+end
+
+it("does not wait at a page that an emptied list no longer has", function()
+   local list = refill({}, 1, 41)
+   local run = run_of(list, 5)
+   local pass, began = run.api.pass, run.api.now
+   function run.api.pass(api, ms)
+      pass(api, ms)
+      if api.now > began + 60000 then refill(list, 42, api.now > began + 100000 and 48 or 0) end
+   end
+   run:live(began + 130000)
+   assert.equal(48, #run.records)
+end)
+
+it("goes on if all records have expired, unless some are older than those", function()
+   for _, case in ipairs { { 101, 120, 121, 140, 1 }, { 120, 101, 140, 121, -1 } } do
+      for shift, count in pairs { [0] = 40, [-100] = 20 } do
+         local list = refill({}, case[1], case[2], case[5])
+         local run = run_of(list, 5)
+         run:live(run.api.now + 60000)
+         refill(list, case[3] + shift, case[4] + shift, case[5])
+         run.api.is_replaced = true
+         run:once()
+         assert.same({ count, shift < 0 }, { #run.records, run.is_refused == true })
+         assert(run.is_refused or run.warnings.changed_last_rows)
+      end
+   end
+end)
+
 it("says that release 0.4.0 has waited at the wrong end", function()
    local list = { '{"id":4}', '{"id":3}', '{"id":2}', '{"id":1}' }
    local sha256 = require("tidemill.connectors.lua.shipped").mill.sha256

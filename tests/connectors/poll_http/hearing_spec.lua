@@ -55,3 +55,79 @@ it("is quiet about the same records, also with an age, a new state or a new time
    assert.equal("quiet", outcome(BY_TIME, '{"id":N,"at":17145576NN,"a":1}',
       '{"id":N,"at":17145577NN,"a":2}', 20))
 end)
+
+it("warns if only the first records have other times of creation", function()
+   local OLD, NEW = '{"id":N,"created":17145576NN}', '{"id":N,"created":17145577NN}'
+   assert.equal("warns", outcome(BY_ID, OLD, function(n) return n > 5 and OLD or NEW end, 20))
+end)
+
+--- @param rows of an id and a time, in the order of the time
+local function run_of(options, rows, text_of)
+   return simulation.new(simulation.played_api(options, function(path)
+      local texts, from = {}, tonumber(path:match("p=(%d+)") or 0)
+      for _, row in ipairs(rows) do
+         if row[options.cursor] > from and #texts < 10 then texts[#texts + 1] = text_of(row) end
+      end
+      return "[" .. table.concat(texts, ",") .. "]"
+   end))
+end
+
+--- Call a function once, while the job rests after a minute.
+local function change_while_running(run, change)
+   local api, pass, due = run.api, run.api.pass, run.api.now + 60000
+   function api.pass(_, ms)
+      pass(api, ms)
+      if api.now >= due and not api.is_replaced then api.is_replaced = change() or true end
+   end
+   run:live(due + 60000)
+end
+
+it("a running job goes on if the first and the last records are updated", function()
+   local rows = {}
+   for id = 1, 35 do rows[id] = { id = id, at = 1714557600 + id } end
+   local run = run_of(BY_TIME, rows, function(row)
+      return ('{"id":%d,"at":%d,"paid":%s}'):format(row.id, row.at, row.at > 1714557700)
+   end)
+   change_while_running(run, function()
+      for _ = 1, 3 do table.remove(rows, 1) end
+      for i = 30, 32 do rows[i].at = rows[i].at + 100 end
+   end)
+   assert.same({ 38, {} }, { #run.records, run.warnings })
+end)
+
+it("a running job stops at other records, although the last one is the same", function()
+   local rows, shop = {}, "test"
+   for id = 1, 35 do rows[id] = { id = id } end
+   local run = run_of(BY_ID, rows, function(row)
+      return ('{"id":%d,"shop":"%s"}'):format(row.id, row.id == 35 and "both" or shop)
+   end)
+   change_while_running(run, function() shop, rows[36] = "real", { id = 36 } end)
+   assert.same({ true, 35 }, { run.is_refused, #run.records })
+end)
+
+it("one unchanged record does not make the updates of the others suspect", function()
+   local function after(n)
+      return n == 1 and '{"id":N,"at":17145576NN,"a":1}' or '{"id":N,"at":17145577NN,"a":2}'
+   end
+   assert.equal("quiet", outcome(BY_TIME, '{"id":N,"at":17145576NN,"a":1}', after, 20))
+end)
+
+it("does not refuse again for the fields whose change was adopted", function()
+   local rows, state, shop = {}, 1, 1
+   for id = 1, 15 do rows[id] = { id = id } end
+   local run = run_of(BY_ID, rows, function(row)
+      return ('{"id":%d,"state":%d,"shop":%d}'):format(row.id, state, shop)
+   end)
+   run:live(run.api.now + 60000)
+   state, run.api.is_replaced = 2, true
+   run:once()
+   assert.is_true(run.is_refused)
+   run.is_refused, run.is_adopted = false, true
+   run:once()
+   state, rows[16], run.is_adopted = 3, { id = 16 }, false
+   assert.matches('"id":16', run:once())
+   assert(run.warnings.changed_last_rows and not run.is_refused)
+   shop = 2
+   run:once()
+   assert.is_true(run.is_refused)
+end)

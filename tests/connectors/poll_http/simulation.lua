@@ -57,12 +57,18 @@ function Run:call(name, request)
    return true
 end
 
+function Run:open_session(is_once)
+   local s = session.new(self.use, function(...) return self:call(...) end,
+      { position = self.position, once = is_once })
+   if self.is_adopted then s.check_position = s.recognize end -- it goes on, whatever the answer
+   return s
+end
+
 --- One life of the job. @param calls after which it is killed
 function Run:live(until_ms, calls, is_once)
    self.calls_left = calls
    table.insert(self.story, "start")
-   local s = session.new(self.use, function(...) return self:call(...) end,
-      { position = self.position, once = is_once })
+   local s = self:open_session(is_once)
    repeat
       local state, failure, is_final = s:read()
       if self.calls_left == 0 then return end
@@ -77,7 +83,7 @@ function Run:live(until_ms, calls, is_once)
          self.api:pass(300)
       end
       assert((self.api.requests or 0) < REQUESTS_MAX, "it never rests")
-   until self.api.now >= until_ms or is_once and (state or is_final)
+   until self.api.now >= until_ms or is_once and (state == "idle" or is_final)
 end
 
 --- Each record's last version must come, and no version twice, or after a later one.

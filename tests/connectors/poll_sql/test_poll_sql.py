@@ -337,3 +337,24 @@ def test_other_rows_in_the_same_table_are_refused_although_one_is_equal(place, w
     database.run("UPDATE t SET item = 'real' WHERE id <> 8")
     database.run("INSERT INTO t VALUES (9, 'real')")
     job.takes(way, source, {GO_ON: 10, INTO: 19, WITHOUT: 10}[way], False)
+
+
+def test_a_running_job_stops_at_other_rows_although_the_last_is_equal(place):
+    database = Sqlite(place)
+    database.run("CREATE TABLE t (id integer, item text)")
+    database.run("INSERT INTO t VALUES " + ", ".join(f"({n}, 'test')" for n in range(9)))
+    job = reader(place, database, 'cursor = "id"').start()
+    job.wait_for_rows(9)
+    database.run("UPDATE t SET item = 'real' WHERE id <> 8")
+    job.running.wait_for_text("seems to be of other data")
+
+
+def test_it_warns_if_only_the_first_rows_have_other_times_of_creation(place):
+    database = Sqlite(place)
+    database.run("CREATE TABLE t (id integer, created text)")
+    database.run("INSERT INTO t VALUES " + ", ".join(f"({n}, '2024-05-01')" for n in range(9)))
+    job = reader(place, database, 'cursor = "id"')
+    job.once().exits(0)
+    database.run("UPDATE t SET created = '2023-01-01' WHERE id < 5")
+    job.once().exits(0).says("other times of creation")
+    job.once().exits(0).says_not("warning")

@@ -13,6 +13,7 @@ local M = {}
 ---@field place any by which the source finds the record
 ---@field key string? by which it finds the record after a change
 ---@field value string? of the record's cursor, or its time of change
+---@field birth string? a rank by which later records can be told from earlier ones
 ---@field fields table<string, string> digests of the values, by digests of the names
 ---@field creation string? the digest of the name that tells when the record was made
 
@@ -172,6 +173,16 @@ end
 function M.has_lost_newest(t)
    local newest = t.newest
    return newest.same + newest.edited == 0 and newest.changed + newest.other + newest.gone > 0
+end
+
+--- The warning for data whose old records are not those that were read, although the newest are.
+---@param t tidemill.Testimony
+---@param name string of the source
+---@return string?
+function M.doubt_of_oldest(t, name)
+   if t.all.other < M.COUNT then return nil end
+   return "the first records that it has read now have other times of creation. If the data was "
+      .. "replaced while it was read, read it from the start with --reread " .. name
 end
 
 --- The answer for a connector's `recognize`.

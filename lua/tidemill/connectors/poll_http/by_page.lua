@@ -372,6 +372,19 @@ local function has_grown_inside(s, items, first_new)
    return false
 end
 
+--- Note whether a new record without a name, on a page that is not polled, precedes a known one.
+---@param met table
+---@param items tidemill.CursorItem[]
+---@param first_new number
+local function note_nameless(met, items, first_new)
+   for i, item in ipairs(items) do
+      met.has_nameless_inside = met.has_nameless_inside or met.has_nameless and item.entry ~= nil
+      if i >= first_new and not (item.id or item.entry or item.is_plain) then
+         met.has_nameless = true
+      end
+   end
+end
+
 --- Rank the records of a page.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -389,6 +402,7 @@ function M.forgotten(s, pass, items)
    end
    local first_new = find_first_new(s, pass, items, first_known)
    s.met.has_grown_inside = s.met.has_grown_inside or has_grown_inside(s, items, first_new)
+   note_nameless(s.met, items, first_new)
    if items[1] then pass.has_begun = true end
    return function(i) return i < first_new end
 end
@@ -466,6 +480,10 @@ end
 ---@param pass tidemill.PagePass
 ---@param have_left boolean as from have_records_left
 local function check_growth(s, pass, have_left)
+   if have_left and s.met.has_nameless_inside then
+      s.net.warn("shifted_pages", "a record on an earlier page seems to have changed, and has come "
+         .. "again; set key to the field that identifies a record")
+   end
    if not s.met.has_grown_inside or have_left or pass.is_at_tip then return end
    if sweeps.keeps_all(s) then
       s.api.is_unordered = true
@@ -507,6 +525,7 @@ function M.finish(s, pass)
    end
    local have_left = s.api.order ~= "falling" and not pass.is_at_tip and have_records_left(s, pass)
    check_growth(s, pass, have_left)
+   sweeps.check_end(s, pass)
    s.must_look_back = have_left and not pass.is_whole
    if not (pass.from or pass.is_over or pass.is_at_tip) then sweeps.finish(s, pass) end
    if not pass.is_whole then return end

@@ -6,11 +6,13 @@ local answers = require "tidemill.connectors.poll_http.answers"
 local digest = require "tidemill.connectors.lua.digest"
 local json_text = require "tidemill.connectors.lua.json_text"
 local scale = require "tidemill.connectors.poll_http.scale"
+local witnesses = require "tidemill.connectors.lua.witnesses"
 
 local M = {}
 
 local CLOCK_ERROR_MS = 60000
 local RISES_TO_TRUST = 3
+local REREAD_SHARE = 5 -- at most one record in five of a page
 local USUAL_SIZE_MIN, USUAL_SIZE_STEP = 10, 5 -- of the pages of an API
 local TIES_OF_FULL_PAGE = 5 -- fewer say nothing about a parameter whose direction is unknown
 
@@ -47,6 +49,14 @@ local function asks_for_newer(s)
    return s.o.parameter ~= nil and bound ~= "upper" and not (bound and s.api.first_page)
 end
 
+--- How many of the newest records each pass reads again. One alone may be the same in other data,
+--- but they must leave most of a page to new records.
+---@param api table
+---@return integer
+local function count_reread(api)
+   return math.max(math.min(math.floor(api.largest / REREAD_SHARE), witnesses.COUNT), 1)
+end
+
 --- The newest records are always asked for again: others may yet get their value.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -54,7 +64,7 @@ function M.begin(s, pass)
    local c, api = s.cursor, s.api
    local from = c.floor
    if api.order and not pass.is_thorough and #c.entries >= api.largest then
-      from = c:find(1, is_past(s))
+      from = c:find(count_reread(api), is_past(s))
    end
    pass.from, pass.is_whole, pass.request = from and from.rank, from == c.floor, {}
    if from and asks_for_newer(s) then
@@ -403,7 +413,7 @@ end
 function M.finish(s, pass)
    if pass.is_due then s.api.was_shifted = pass.is_shifted end
    if pass.is_whole and pass.is_thorough and s.api.order and not pass.is_shifted then
-      s.cursor:settle(pass.began_ms, 1, is_past(s))
+      s.cursor:settle(pass.began_ms, count_reread(s.api), is_past(s))
    end
 end
 

@@ -21,6 +21,7 @@ local M = {}
 ---@field is_paged boolean? the list has more than that page
 ---@field top string the highest rank of the position
 ---@field strangers integer unknown records that the position would pass over
+---@field has_older boolean? a record is not known to be younger than the witnesses
 ---@field is_cut boolean? it has given up before the end of the list
 
 ---@class tidemill.Hearing
@@ -33,6 +34,7 @@ local M = {}
 local LAST_PAGES_MAX, PAGES_MAX = 10, 100
 local ALL_PAGES_MAX = 10000 -- of a list that is short, or that a pass has just read whole
 local COUNT = witnesses.COUNT
+local ADOPTED = "adopted" -- in api.fickle, for a field; others that change have `true`
 
 local OTHER_DATA = "the last records that it has read have all changed, or are gone. If the server "
    .. "has other data now, records are skipped; read it from the start with --reread poll_http"
@@ -45,6 +47,17 @@ local OTHER_DATA = "the last records that it has read have all changed, or are g
 ---@return boolean
 local function is_passed(search, item)
    return item.rank ~= nil and item.rank <= search.top
+end
+
+---@param s tidemill.PolledApi
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_younger(s, item)
+   local birth = reunion.birth_of(item.text)
+   for _, witness in ipairs(s.witnesses) do
+      if not (birth and witness.birth and birth > witness.birth) then return false end
+   end
+   return true
 end
 
 --- The cursor value that gets the newest witnesses.
@@ -90,6 +103,7 @@ local function note_items(s, search, items)
    for _, item in ipairs(items) do
       if not item.entry and is_passed(search, item) then search.strangers = search.strangers + 1 end
       if item.rank and not is_passed(search, item) then search.has_later = true end
+      search.has_older = search.has_older or not is_younger(s, item)
    end
    search.empty = items[1] and 0 or search.empty + 1
    if search.is_from_head and not search.head and items[1] then
@@ -197,20 +211,48 @@ local function is_updated(witness, item)
    return old ~= nil and new ~= nil and new > old
 end
 
---- Whether going on would pass over records, or take a whole other list for new records.
+--- Whether the newest witnesses are all there, and some have moved to later cursor values. At a
+--- start, one must also be unchanged: another server may have the same keys at later values.
+---@param s tidemill.PolledApi
+---@param hearing tidemill.Hearing
+---@param t tidemill.Testimony
+---@return boolean
+local function have_moved_on(s, hearing, t)
+   if t.newest.gone > 0 or not hearing.is_urgent and t.all.same == 0 then return false end
+   for i, item in pairs(hearing.first.found) do
+      if is_updated(s.witnesses[i], item) then return true end
+   end
+   return false
+end
+
+--- Whether going on from a page would pass over records, or take a whole other list for new ones.
+--- If all records are younger than the witnesses, those may only have expired.
 ---@param s tidemill.PolledApi
 ---@param search tidemill.WitnessSearch
 ---@param t tidemill.Testimony
 ---@return boolean
-local function may_skip(s, search, t)
+local function may_skip_pages(s, search, t)
+   if not search.is_paged then return false end
+   if s.cursor.floor then return s.api.order ~= "falling" or search.has_older == true end
+   local has_names = s.witnesses[1].key ~= nil or s.o.cursor ~= nil
+   return has_names and t.all.gone > COUNT and search.has_older == true
+end
+
+--- Whether going on would pass over records, or take a whole other list for new records.
+---@param s tidemill.PolledApi
+---@param hearing tidemill.Hearing
+---@param t tidemill.Testimony
+---@return boolean
+local function may_skip(s, hearing, t)
+   local search = assert(hearing.first)
    for i, item in pairs(search.found) do
       local is_left_out = is_passed(search, item)
          or not s:is_by_value() and not is_updated(s.witnesses[i], item)
-      if is_left_out and t.all.changed + t.all.other > 0 then return true end
+      local is_same = witnesses.compare(s.witnesses[i], item.text, {}) == "same"
+      if is_left_out and not is_same and t.all.changed + t.all.other > 0 then return true end
    end
-   if s:is_by_value() then return search.strangers >= math.min(COUNT, s.api.largest) end
-   local has_names = s.witnesses[1].key ~= nil or s.o.cursor ~= nil
-   return search.is_paged == true and (s.cursor.floor ~= nil or has_names and t.all.gone > COUNT)
+   if not s:is_by_value() then return may_skip_pages(s, search, t) end
+   return search.strangers >= math.min(COUNT, s.api.largest) and not have_moved_on(s, hearing, t)
 end
 
 --- Whether one of very few records has changed with the same cursor value, and will come again.
@@ -238,6 +280,17 @@ local function is_worth_a_warning(s, hearing, is_start)
    return t.all.changed > COUNT or hearing.first.is_paged == true and t.all.gone > COUNT
 end
 
+--- Whether the records differ only in fields whose change was once suspect, and then adopted.
+---@param s tidemill.PolledApi
+---@param t tidemill.Testimony
+---@return boolean
+local function is_adopted_change(s, t)
+   for name in pairs(t.differing) do
+      if (s.api.fickle or {})[name] ~= ADOPTED then return false end
+   end
+   return next(t.differing) ~= nil
+end
+
 ---@param s tidemill.PolledApi as it was stored
 ---@param hearing tidemill.Hearing
 ---@param is_same_server boolean
@@ -252,7 +305,8 @@ function M.hold(s, hearing, is_same_server)
       hearing.second = hearing.second or new_search(s)
       return run_search(s, hearing.second, pages_max)
    end)
-   local is_same, why = witnesses.judge(t, is_same_server, may_skip(s, hearing.first, t))
+   t.is_akin = t.is_akin or is_same_server and is_adopted_change(s, t)
+   local is_same, why = witnesses.judge(t, is_same_server, may_skip(s, hearing, t))
    hearing.testimony, hearing.is_same = t, is_same
    return is_same, why
 end
@@ -277,6 +331,16 @@ local function renew(s, search, keeps_gone)
    return list
 end
 
+--- Remember the fields that change in the same data.
+---@param s tidemill.PolledApi
+---@param hearing tidemill.Hearing
+local function note_fickle(s, hearing)
+   for name in pairs(hearing.is_same == false and {} or hearing.testimony.differing) do
+      s.api.fickle = s.api.fickle or {}
+      s.api.fickle[name] = hearing.is_same == "suspect" and ADOPTED or s.api.fickle[name] or true
+   end
+end
+
 --- The source goes on after a hearing. A cursor that can be compared keeps witnesses that are gone,
 --- since other records may come in their place.
 ---@param s tidemill.PolledApi
@@ -284,11 +348,10 @@ end
 ---@param is_start boolean
 function M.conclude(s, hearing, is_start)
    local is_adopted = hearing.is_same == false or hearing.is_same == "suspect"
-   if is_worth_a_warning(s, hearing, is_start) then s:doubt("changed_last_rows", OTHER_DATA) end
-   for name in pairs(is_adopted and {} or hearing.testimony.differing) do
-      s.api.fickle = s.api.fickle or {}
-      s.api.fickle[name] = true
-   end
+   local doubt = is_worth_a_warning(s, hearing, is_start) and OTHER_DATA
+      or not is_adopted and witnesses.doubt_of_oldest(assert(hearing.testimony), "poll_http")
+   if doubt then s:doubt("changed_last_rows", doubt) end
+   note_fickle(s, hearing)
    s.witnesses = renew(s, assert(hearing.first), s:is_by_value() and not is_adopted)
    if hearing.testimony.all.gone > 0 then s.api.swept_ms = nil end
 end

@@ -3,6 +3,7 @@
 --- (hearing.lua). A pass that does takes its newest records as witnesses.
 local digest = require "tidemill.connectors.lua.digest"
 local json_text = require "tidemill.connectors.lua.json_text"
+local scale = require "tidemill.connectors.poll_http.scale"
 local witnesses = require "tidemill.connectors.lua.witnesses"
 
 local M = {}
@@ -24,6 +25,19 @@ local function key_of(o, item)
    return value and digest.of(value)
 end
 
+--- The rank of a record's time of creation, or else of its id.
+---@param text string
+---@return string?
+function M.birth_of(text)
+   local members, chosen = json_text.members(text), nil
+   for name, json in pairs(members) do
+      local is_time = digest.is_of_creation(name) and scale.time(json_text.plain(json) or "")
+      if is_time and name <= (chosen or name) then chosen = name end
+   end
+   local json = members[chosen or "id"]
+   return json and scale.rank(json_text.plain(json) or "")
+end
+
 ---@param o table
 ---@param item tidemill.CursorItem
 ---@return tidemill.Witness
@@ -31,6 +45,7 @@ function M.witness_of(o, item)
    local own = { id = true, [o.cursor or ""] = true, [o.key or ""] = true }
    local witness = witnesses.make(item.text, M.name_of(item), own)
    witness.key, witness.value = key_of(o, item), o.cursor and item.salt or item.changed_at
+   witness.birth = M.birth_of(item.text)
    return witness
 end
 

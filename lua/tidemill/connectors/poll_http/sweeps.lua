@@ -24,12 +24,11 @@ local ENTRIES_TO_CLEAN = 1000
 local ADVICE = "set key, and ask for an order by time in the url"
 
 --- Whether the position remembers each record of the list. A sweep would take a changed record
---- without a name for a new one, so a list of such records is not swept if it is in order of time.
+--- without a name for a new one, so a list of such records is only counted.
 ---@param s tidemill.PolledApi
 ---@return boolean
 function M.keeps_all(s)
-   local c, api = s.cursor, s.api
-   return not (c.floor or c.ceiling or s:is_feed() or api.is_nameless and api.is_by_time)
+   return not (s.cursor.floor or s.cursor.ceiling or s:is_feed() or s.api.is_nameless)
 end
 
 ---@param s tidemill.PolledApi
@@ -61,6 +60,16 @@ function M.finish(s, pass)
       c:filter(function(entry) return entry.is_met or entry.rank >= last end)
    end
    api.swept_rank = pass.first_rank
+end
+
+--- If a pass has found only empty pages where records were, the list has become shorter. Its new
+--- records are then on earlier pages, so a sweep is due.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+function M.check_end(s, pass)
+   if not pass.from or pass.has_begun or pass.is_at_tip then return end
+   local entries = s.cursor:sorted()
+   if entries[1] and entries[#entries].rank > pass.from then s.api.swept_ms = nil end
 end
 
 --- Say that the position no longer has room for a list that grows in its middle.

@@ -18,6 +18,8 @@ local DATABASE = [[
 SELECT oid::text, has_function_privilege(to_regprocedure('pg_control_system()'), 'EXECUTE') AS may
 FROM pg_database WHERE datname = current_database()]]
 local SYSTEM = "SELECT system_identifier::text AS id FROM pg_control_system()"
+local OTHER_DATA = "the last rows before the position have all changed. If this is another "
+   .. "database or table, read it from the start with --reread poll_sql"
 
 --- The first table of the query.
 ---@param o table
@@ -122,8 +124,7 @@ local function find_row(o, net, witness)
    return nil, row ~= nil
 end
 
---- While the connection lasts, one row is checked before each poll. Columns that are known to
---- change do not count.
+--- Columns that are known to change do not count.
 ---@param o table
 ---@param net table
 ---@param witness tidemill.Witness?
@@ -134,6 +135,15 @@ local function is_unchanged(o, net, witness)
    if not text then return not has_lower end
    local finding = witnesses.compare(witness, text, net.state.fickle or {})
    return finding ~= "changed" and finding ~= "other"
+end
+
+--- While the connection lasts, only the first and the last witness are checked before each poll.
+---@param o table
+---@param net table
+---@param list tidemill.Witness[]
+---@return boolean
+local function are_ends_unchanged(o, net, list)
+   return is_unchanged(o, net, list[#list]) and is_unchanged(o, net, list[1])
 end
 
 --- Rows are deleted from queues, and leave their place when they are updated. So those that are
@@ -161,14 +171,16 @@ local function hear(o, net, known)
    return t, known.query == digest.of(o.query) and (has_changed or has_strangers)
 end
 
---- Whether to say that the data may be other data, although nothing is refused. While the job runs,
---- it is usual that the newest rows change.
+--- Say that the data may be other data, although nothing is refused. While the job runs, it is
+--- usual that the newest rows change.
+---@param net table
 ---@param t tidemill.Testimony
 ---@param is_connected boolean
----@return boolean
-local function is_worth_a_warning(t, is_connected)
+local function warn_of_changes(net, t, is_connected)
    local has_all_changed = t.newest.changed == witnesses.COUNT
-   return has_all_changed and (not is_connected or t.all.same + t.all.edited == 0)
+      and (not is_connected or t.all.same + t.all.edited == 0)
+   local doubt = has_all_changed and OTHER_DATA or witnesses.doubt_of_oldest(t, "poll_sql")
+   if doubt then net.warn("changed_last_rows", doubt) end
 end
 
 ---@param o table
@@ -180,17 +192,14 @@ function M.recognize(o, position, net)
    local known, state = position.identity, net.state
    if not known or not fits(o, known) then return nil end
    local list, is_connected = known.witnesses, state.cursor ~= nil
-   if is_connected and is_unchanged(o, net, list[#list]) then return nil end
+   if is_connected and are_ends_unchanged(o, net, list) then return nil end
    local t, may_skip = hear(o, net, known)
    local is_same, why = witnesses.judge(t, known.server == server_of(o, net), may_skip)
    state.has_changes = next(t.differing) ~= nil or t.all.gone > 0
    if is_same == false or is_same == "suspect" then return is_same, why end
    state.fickle = state.fickle or {}
    for name in pairs(t.differing) do state.fickle[name] = true end
-   if is_worth_a_warning(t, is_connected) and known.table == M.table_of(o) then
-      net.warn("changed_last_rows", "the last rows before the position have all changed. If this "
-         .. "is another database or table, read it from the start with --reread poll_sql")
-   end
+   if known.table == M.table_of(o) then warn_of_changes(net, t, is_connected) end
    return is_same
 end
 
