@@ -73,7 +73,7 @@ function M.is_token(reference) return reference == CURRENT or reference == PREVI
 ---@param session tidemill.ConnectorSession
 ---@return string
 function M.renew(session)
-   local o, login = session.o, login_of(session.o)
+   local o, login = assert(session.o), login_of(session.o)
    if not login then return "" end -- the script no longer logs in that way
    local client = session.oauth_client or M.client_of { oauth = login, ca_file = o.ca_file,
       certificate_file = o.certificate_file, key_file = o.key_file }
