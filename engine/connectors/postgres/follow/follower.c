@@ -1,5 +1,6 @@
 #include "connectors/postgres/follow/follower.h"
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/lock.h"
@@ -212,7 +213,9 @@ static int write_facts(struct pg_follower *f, uint32_t table, struct error *e)
     return rc;
 }
 
-/* @param fields  gets what is read of each table, also by a script that waits  @return next.asked
+/*
+ * @param fields  gets what is read of each table, also by a script that waits
+ * @return next.asked
  */
 static uint64_t list_fields(struct pg_follower *f, struct texts *fields)
 {
@@ -235,6 +238,7 @@ int pg_follower_read_catalog(struct pg_follower *f, struct error *e)
     for (uint32_t i = 0; i < f->table_count && rc == 0; i++) {
         struct pg_table *t = &f->tables[i];
         struct pg_table_position *known = &f->position.tables[i];
+        check(i < seen.count && seen.items != NULL);
         const char *fields = seen.items[i];
         struct pg_reads reads = {f->names_read, *fields != '\0' ? fields : NULL,
                                  known->is_complete != 0};
