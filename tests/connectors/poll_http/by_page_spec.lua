@@ -44,7 +44,8 @@ it("learns from a new record that the newest come first", function()
    run:live(run.api.now + 60000)
    for n = 22, 26 do table.insert(list, 1, ('{"n":%d}'):format(n)) end
    run:live(run.api.now + 60000)
-   assert.same({ 26, {} }, { #run.records, run.warnings })
+   assert.equal(26, #run.records)
+   assert.same({ unordered_pages = run.warnings.unordered_pages }, run.warnings)
 end)
 
 it("is not misled for good by a late record at the head", function()
@@ -111,7 +112,9 @@ it("does not search early pages for records without a name, and says if one come
    run:live(run.api.now + 60000)
    list[2], list[41] = '{"n":-2}', '{"n":-41}'
    run:live(run.api.now + 2000000)
-   assert.same({ 42, list[41], {} }, { #run.records, run.records[42], run.warnings })
+   assert.same({ 42, list[41] }, { #run.records, run.records[42] })
+   assert.is_nil(run.warnings.shifted_pages)
+   assert.matches("no order by time", run.warnings.unordered_pages)
    list[35] = '{"n":-35}'
    assert.equal(list[35], run:once())
    assert.matches("set key", run.warnings.shifted_pages)

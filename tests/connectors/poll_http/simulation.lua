@@ -114,7 +114,8 @@ function Run:judge_warnings()
       restless_fields = api.has_age,
       missed_pages = api.is_falling and not api.options.next
          and (api.size >= 10 or api.is_unreadable),
-      unordered_pages = api.is_by_creation and not api.options.next,
+      unordered_pages = api.is_by_creation and not api.options.next
+         or not api.has_times and api.paging ~= "id" and #api.rows > 2000,
       changed_last_rows = api.rows[1] and api.rows[1].is_deleted, -- it was the only record
    }
    for name, text in pairs(self.warnings) do

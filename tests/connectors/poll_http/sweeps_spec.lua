@@ -23,3 +23,12 @@ it("says how many records have appeared on forgotten pages", function()
       assert.matches("at least 1%.", run.warnings.missed_records)
    end
 end)
+
+it("says at once that it cannot watch a long list without an order by time", function()
+   local api = simulation.plain_api { paging = "link", is_by_name = true, has_times = false,
+      count = 2200, size = 500, ties = 1 }
+   local run = simulation.new(api)
+   run:live(api.now + 60000)
+   assert.equal(2200, #run.records)
+   assert.matches("no order by time", run.warnings.unordered_pages)
+end)

@@ -41,6 +41,7 @@ local M = {}
 ---@field is_adopting boolean? the entries are from release 0.4.0
 ---@field has_key boolean? a record has had the field `key`
 ---@field has_swept boolean? in this poll
+---@field has_checked_room boolean? since the start (sweeps.lua)
 ---@field must_look_back boolean? the next pass is thorough
 ---@field needs_hearing boolean? the server may have other data; this object must not go on
 ---@field may_miss_known boolean? a pass without new records needs no hearing

@@ -72,13 +72,20 @@ function M.check_end(s, pass)
    if entries[1] and entries[#entries].rank > pass.from then s.api.swept_ms = nil end
 end
 
---- Say that the position no longer has room for a list that grows in its middle.
+--- Say that the position has no room for a list that may grow in its middle. A census is no answer
+--- for such a list, because each deletion hides a new record.
 ---@param s tidemill.PolledApi
 local function check_room(s)
-   if not s.api.is_unordered then return end
-   s.api.is_unordered = nil
-   s:doubt("unordered_pages", "records appear among older ones, and the list is now too long to "
-      .. "remember, so such records are missed; " .. ADVICE)
+   local api = s.api
+   local has_pages = api.has_links or s.o.parameter
+   if api.is_unordered then
+      s:doubt("unordered_pages", "records appear among older ones, and the list is now too long to "
+         .. "remember, so such records are missed; " .. ADVICE)
+   elseif has_pages and api.is_by_time == false and not s.has_checked_room then
+      s:doubt("unordered_pages", "the list shows no order by time, and is not remembered whole, "
+         .. "so a record that appears among older ones is missed; " .. ADVICE)
+   end
+   api.is_unordered, s.has_checked_room = nil, true
 end
 
 ---@param s tidemill.PolledApi
