@@ -21,10 +21,9 @@
 
 #define ADD_CREDENTIAL "under systemd, add LoadCredential=%s:FILE"
 
-#define PART_BYTES_MIN                                                                             \
-    8 /* a shorter token or part of a URL, such as "/", would hide other text                      \
-       */
-#define VALUES_MAX 16
+/* A shorter token or part of a URL, such as "/", would hide other text. */
+#define PART_BYTES_MIN 8
+#define VALUES_MAX     16
 
 #define SEARCHED_BYTES_MAX (64 * KIB) /* of a server's answer; messages show much less */
 

@@ -12,15 +12,13 @@
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/msgpack.h"
 
-#define VALUE_BYTES_MIN 256
-#define BITS_MIN        4096
-#define TEXT_ROW_BYTES_MIN                                                                         \
-    2000 /* unlike a list, a text is no larger in the server than in JSON                          \
-          */
-#define BEFORE_BYTES_MIN (LOSS_ROW_BYTES_MIN / 2) /* converting a row may double it */
-#define MARKER_BYTES_MAX 128
-#define SHOWN_BYTES_MAX  100
-#define SLOTS            4096
+#define VALUE_BYTES_MIN    256
+#define BITS_MIN           4096
+#define TEXT_ROW_BYTES_MIN 2000 /* a text, unlike a list, is no larger in the server */
+#define BEFORE_BYTES_MIN   (LOSS_ROW_BYTES_MIN / 2) /* converting a row may double it */
+#define MARKER_BYTES_MAX   128
+#define SHOWN_BYTES_MAX    100
+#define SLOTS              4096
 
 #define WAY_ON "Give the table REPLICA IDENTITY FULL, and update the row"
 
