@@ -11,14 +11,22 @@ local mill = shipped.mill
 ---@field sequence integer the stream is read up to here
 ---@field last integer? the sequence of the last message that passed the filter
 ---@field last_ms integer? when the server stored that message
----@field stream string? its name, and its oldest message at the last look; releases lack these
+---@field last_ns string? the six digits after that millisecond; releases lack this and the rest
+---@field stream string? its name, and its oldest message at the last look
 ---@field first integer?
 ---@field first_ms integer?
+---@field first_ns string?
 
 local PULL_MESSAGES, PULL_BYTES = 2000, 2 * 2 ^ 20
 local CONSUMER_IDLE_MS = 60000 -- then the server removes it
 local NS_PER_MS = 1e6
 local NO_MESSAGE, NO_CONSUMER = 10037, 10014
+
+---@param time string as the server writes it, without zeros at the end
+---@return string digits the six after the millisecond
+local function nanoseconds_of(time)
+   return ((time:match("%.(%d+)") or "") .. "000000000"):sub(4, 9)
+end
 
 --- Compare the time of a message with the one that we have noted. The stream's `created` cannot
 --- stand in for this: in 2.9, it changes when the server restarts after an edit of the stream.
@@ -26,13 +34,16 @@ local NO_MESSAGE, NO_CONSUMER = 10037, 10014
 ---@param nats tidemill.NatsClient
 ---@param sequence integer?
 ---@param ms integer?
+---@param ns string? two streams may store a message in the same millisecond
 ---@return integer? order -1 if the message is older, 0 or 1; nil if the stream lacks it
-local function compare_time(o, nats, sequence, ms)
+local function compare_time(o, nats, sequence, ms, ns)
    if not sequence then return nil end
    local found = nats:ask("STREAM.MSG.GET." .. o.stream, { seq = sequence }, NO_MESSAGE)
    if not found then return nil end
-   local later_ms = mill.time(found.message.time) - ms
-   return later_ms > 1 and 1 or later_ms < -1 and -1 or 0
+   local later, slack = mill.time(found.message.time) - ms, ns and 0 or 1
+   if ns and later == 0 then later = tonumber(nanoseconds_of(found.message.time)) - tonumber(ns) end
+   if math.abs(later) <= slack then return 0 end
+   return later > 0 and 1 or -1
 end
 
 --- A stream is known by the times of its messages, which mirrors and backups keep.
@@ -43,11 +54,11 @@ end
 local function has_messages_of(o, nats, at)
    local state = nats:ask("STREAM.INFO." .. o.stream).state
    if state.messages == 0 then return nil end
-   local last = compare_time(o, nats, at.last, at.last_ms)
+   local last = compare_time(o, nats, at.last, at.last_ms, at.last_ns)
    if last == 0 then return true end
    local oldest_ms = mill.time(state.first_ts)
    if at.last and oldest_ms > at.last_ms + 1 then return nil end -- it will be read whole
-   local first = compare_time(o, nats, at.first, at.first_ms)
+   local first = compare_time(o, nats, at.first, at.first_ms, at.first_ns)
    if first then return first == 0 end -- a backup has the first, but may lack the last
    local is_older = last == -1 or at.first ~= nil and oldest_ms < at.first_ms - 1
    if is_older or at.first and at.first > state.last_seq then return false end
@@ -76,7 +87,7 @@ end
 local function has_gone_back(o, nats, state, at)
    if state.last_seq < at.sequence then return true end
    if not at.last or at.last < state.first_seq then return false end
-   local order = compare_time(o, nats, at.last, at.last_ms)
+   local order = compare_time(o, nats, at.last, at.last_ms, at.last_ns)
    return order == 1 or not order and mill.time(state.first_ts) > at.last_ms + 1
 end
 
@@ -93,7 +104,8 @@ local function make_consumer(o, net, info, at)
    local nats, state = net.state.nats, info.state
    local removed = math.max(state.first_seq - 1, 0)
    if not at and o.start == "latest" and state.messages > 0 then
-      at = { sequence = state.last_seq, last = state.last_seq, last_ms = mill.time(state.last_ts) }
+      at = { sequence = state.last_seq, last = state.last_seq, last_ms = mill.time(state.last_ts),
+         last_ns = nanoseconds_of(state.last_ts) }
    end
    at = at or { sequence = removed }
    local config = {
@@ -133,7 +145,7 @@ end
 
 --- A message's numbers are in its reply subject, which newer servers begin with two more parts:
 --- $JS.ACK.STREAM.CONSUMER.deliveries.sequence.number.nanoseconds.pending
-local NUMBERS = "%d+%.(%d+)%.(%d+)%.(%d+)%d%d%d%d%d%d%.%d+"
+local NUMBERS = "%d+%.(%d+)%.(%d+)%.(%d+)(%d%d%d%d%d%d)%.%d+"
 local SHORT_REPLY = "^" .. ("[^.]+%."):rep(4) .. NUMBERS .. "$"
 local LONG_REPLY = "^" .. ("[^.]+%."):rep(6) .. NUMBERS
 
@@ -158,11 +170,12 @@ local function pull(o, net, at, may_wait)
             :format(message.status))
       end
       if message.status then break end
-      local sequence, number, ms = message.reply:match(SHORT_REPLY)
-      if not sequence then sequence, number, ms = message.reply:match(LONG_REPLY) end
+      local sequence, number, ms, ns = message.reply:match(SHORT_REPLY)
+      if not sequence then sequence, number, ms, ns = message.reply:match(LONG_REPLY) end
       state.delivered, count = state.delivered + 1, count + 1
       if tonumber(number) ~= state.delivered then error("a message was dropped on its way", 0) end
       at.sequence, at.last, at.last_ms = tonumber(sequence), tonumber(sequence), tonumber(ms)
+      at.last_ns = ns
       if o.metadata then
          records[#records + 1] = with_metadata(message, at)
       else
@@ -196,7 +209,9 @@ end
 ---@param at tidemill.NatsPosition
 local function note_oldest(o, state, at)
    at.stream = o.stream
-   if state.messages > 0 then at.first, at.first_ms = state.first_seq, mill.time(state.first_ts) end
+   if state.messages == 0 then return end
+   at.first, at.first_ms = state.first_seq, mill.time(state.first_ts)
+   at.first_ns = nanoseconds_of(state.first_ts)
 end
 
 ---@param o table
