@@ -402,3 +402,15 @@ lines:map(function(s) return pad .. s end):to_files("out")""", 'workers = 1, bat
         used = os.wait4(process.pid, 0)[2]
     check_equal([output[name] for name in COUNTS], [0, count, count, 0], "counts")
     check(used.ru_maxrss < 300 * 1024, "it took {} KiB", used.ru_maxrss)
+
+
+@pytest.mark.gate
+def test_a_stage_without_a_state_is_compared(place):
+    payments = ran(place, """large:map_to_pair(function(p) return p.card, p.amount end)
+       :group_by_key():flat_map(function(card, amounts)
+          local rows = {}
+          for i, amount in ipairs(amounts) do rows[i] = {card, amount} end
+          return rows
+       end):to_files("alerts")""")
+    found = report(place, "--set", "limit=800")
+    check_rows(found["outputs"][0], above(700, payments), above(800, payments))

@@ -130,6 +130,9 @@ static int check_forms(const struct forked *f, struct queried_forms *forms, uint
                        struct error *e)
 {
     const struct job *job = forms->job;
+    if (!job->graph->stages[stage].has_state) {
+        return 0;
+    }
     const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, stage);
     if (!is_built(f, state) || !state_changes_has_memory(state, &job->graph->stages[stage])) {
         return 0;
