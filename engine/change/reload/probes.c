@@ -18,8 +18,7 @@ struct probes {
 static void prepare(struct probe *p, const struct job *job, uint32_t index, struct source *running)
 {
     const struct graph_source *g = &job->options.graph->sources[index];
-    if (running->ops != &source_received ||
-        settings_are_equal(&p->running->settings, &g->settings)) {
+    if (running->ops != &source_received || graph_source_is_like(g, p->running)) {
         return;
     }
     p->position.graph = g;

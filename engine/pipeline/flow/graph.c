@@ -1,7 +1,15 @@
 #include "pipeline/flow/graph.h"
 
+#include <string.h>
+
 #include "base/check.h"
 #include "base/hash.h"
+
+bool graph_source_is_like(const struct graph_source *s, const struct graph_source *other)
+{
+    return other != NULL && strcmp(s->target, other->target) == 0 &&
+           settings_are_equal(&s->settings, &other->settings);
+}
 
 uint32_t graph_stage_of(const struct graph *g, uint32_t operator_id)
 {

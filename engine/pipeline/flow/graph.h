@@ -135,6 +135,9 @@ static inline const char *graph_source_name(const struct graph_source *s)
     return *s->target == '\0' ? s->kind : s->target;
 }
 
+/** Whether a source reads the same place in the same way as another, which may be NULL. */
+bool graph_source_is_like(const struct graph_source *s, const struct graph_source *other);
+
 /**
  * Whether a text cannot be cut into records at arbitrary line ends.
  * @param head  the text's first format->head_bytes, or all of the text

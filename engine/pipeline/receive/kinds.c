@@ -188,8 +188,7 @@ int receiver_probe(const struct graph_source *g, const struct graph_source *runn
                    struct error *e)
 {
     const struct receiver_ops *ops = find(g->kind);
-    bool is_same = running != NULL && settings_are_equal(&running->settings, &g->settings);
-    return ops->probe == NULL || is_same ? 0 : ops->probe(g, e);
+    return ops->probe == NULL || graph_source_is_like(g, running) ? 0 : ops->probe(g, e);
 }
 
 int receiver_probe_position(const struct receiver_position_probe *p, struct error *e)

@@ -50,7 +50,7 @@ int source_probe(const struct source_options *o, const struct graph_source *runn
                  struct error *e)
 {
     const struct source_ops *ops = ops_of(o);
-    bool is_same = running != NULL && settings_are_equal(&running->settings, &o->graph->settings);
+    bool is_same = graph_source_is_like(o->graph, running);
     bool can_probe = o->recorded == NULL && ops->probe != NULL;
     return !can_probe || is_same ? 0 : ops->probe(o, running == NULL, e);
 }

@@ -11,7 +11,7 @@
 #include "pipeline/source/source.h"
 
 /**
- * Before a reload, checks that the servers accept a source whose settings are new.
+ * Before a reload, checks that the servers accept a source whose target or settings are new.
  * @param o needs only graph, label and job_name
  * @param running the source that is replaced, or NULL
  * @thread any. It may take seconds
