@@ -258,11 +258,16 @@ def test_the_job_warns_of_a_misspelt_column_in_a_function(place, steps, warns):
     check_equal('which the script reads; did you mean "note"?' in err, warns, err)
 
 
-def test_a_text_in_capitals_joins_its_uuid(place):
-    db = create_database("""CREATE TABLE a (n serial PRIMARY KEY, u text);
+@pytest.mark.parametrize("kind", ["text", "char(40)", "citext"])
+def test_a_text_in_capitals_joins_its_uuid(place, kind):
+    db = create_database(f"CREATE TABLE a (n serial PRIMARY KEY, u {kind});" + """
         CREATE TABLE b (id uuid PRIMARY KEY, n serial);
         INSERT INTO b SELECT md5(i::text)::uuid FROM generate_series(1, 9) i;
         INSERT INTO a (u) SELECT unnest(ARRAY[upper(id::text), '{' || id || '}', md5(n::text)]) FROM b""")
-    job = V2(place, db, f'db:table("a"):map_keys("u"):join(db:table("b")):{PAIR}:to_files("out")')
-    job.run().exits(0)
-    job.agrees("out", "SELECT a.n AS child, b.n AS parent FROM a JOIN b ON u::uuid = id")
+    body = f'db:table("a"):map_keys("u"):join(db:table("b")):{PAIR}:to_files("out")'
+    job = Follower(place, db, body)
+    job.run().exits(0).says("and uuid, and some that PostgreSQL holds equal")
+    job.edition = "tidemill.v2"
+    job.save(body)
+    job.run().exits(0).says_not("holds equal")
+    job.agrees("out", "SELECT a.n AS child, b.n AS parent FROM a JOIN b ON u::text::uuid = id")

@@ -70,6 +70,20 @@ local function as_uuid(text)
    return count == 1 and uuid:lower() or text
 end
 
+--- A key that meets a uuid is read as one, unless it can only be one.
+---@param convert function? what the other types ask for
+---@param own tidemill.KeyType
+---@return function?
+local function with_uuids(convert, own)
+   if own.names.uuid and not own.is_open and not next(own.names, (next(own.names))) then
+      return convert
+   end
+   return function(v)
+      if convert then v = convert(v) end
+      return type(v) == "string" and as_uuid(v) or v
+   end
+end
+
 -- Times
 
 ---@param text string
@@ -253,7 +267,7 @@ end
 ---@return string?
 local function doubt_first_edition(has, converts)
    local names = names_of(has)
-   local is_mixed = names[2] and has.numeric
+   local is_mixed = names[2] and (has.numeric or has.uuid)
    if not (converts or is_mixed) then return nil end
    return ("its keys have the type%s %s, and some that PostgreSQL holds equal are different keys "
       .. 'in the first edition. Write require "tidemill.v2", or convert the keys in the script, '
@@ -268,11 +282,9 @@ end
 ---@return string? doubt
 function M.converter(all, own, is_v2)
    local has, has_array = read_types(all.names)
-   local own_has = read_types(own.names)
-   local convert = choose(has, own_has)
+   local convert = choose(has, (read_types(own.names)))
    if not is_v2 then return nil, doubt_first_edition(has, convert ~= nil) or find_doubt(has) end
-   local is_uuid = own_has.uuid and not own.is_open and not next(own_has, next(own_has))
-   convert = convert or has.uuid and not is_uuid and for_strings(as_uuid) or nil
+   if has.uuid then convert = with_uuids(convert, own) end
    return has_array and for_elements(convert) or convert, find_doubt(has)
 end
 
