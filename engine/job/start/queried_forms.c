@@ -72,38 +72,93 @@ static char *describe(char *const *column, bool is_sure, const char *label)
     return text_format("its keys come from %s of %s, and as a key, %s has another form in this "
                        "edition%s",
                        shown, label, column[1],
-                       strcmp(column[2], "met") == 0 ? " if it meets another type" : "");
+                       text_starts_with(column[2], "met ") ? " if it meets another type" : "");
 }
 
-/* @param line  of the setting, without its end */
-static int check_line(struct queried_forms *f, const char *line, struct reformed *found,
-                      struct error *e)
+/* A column, as a line of the setting names it. */
+struct named_column {
+    uint32_t index;
+    const char *name; /* empty for all columns */
+    const char *label;
+    const struct settings *query;
+};
+
+/* @param text  "INDEX COLUMN" */
+static struct named_column read_column(const struct graph *g, const char *text, bool is_side)
 {
-    const struct graph *g = f->job->options.graph;
+    char *end = NULL;
+    unsigned long i = strtoul(text, &end, 10);
+    check(*end == ' ' && i < (is_side ? g->side_count : g->stage_count));
+    return (struct named_column){
+        .index = (uint32_t)i,
+        .name = end + 1,
+        .label = is_side ? g->sides[i].label : g->operators[g->stages[i].operator_id].label,
+        .query = is_side ? &g->sides[i].settings : &g->stages[i].settings,
+    };
+}
+
+static bool is_named(const struct named_column *c, char *const *column)
+{
+    return *c->name == '\0' || strcmp(c->name, column[0]) == 0;
+}
+
+/* Add the types of what a column meets, written as in query_ops.list_reformed. */
+static int list_met(struct queried_forms *f, const char *text, struct texts *types, struct error *e)
+{
+    if (*text == '\0') {
+        texts_add(types, memory_text("<>"));
+        return 0;
+    }
+    struct named_column other = read_column(f->job->options.graph, text, false);
+    const struct texts *columns = NULL;
+    int rc = ask(f, other.query, other.label, &columns, e);
+    for (uint32_t i = 0; rc == 0 && i + 2 < columns->count; i += 3) {
+        char *const *column = columns->items + i;
+        if (is_named(&other, column) && strcmp(column[2], "type") == 0) {
+            texts_add(types, text_format("<%s>", column[1]));
+        }
+    }
+    return rc;
+}
+
+/* @param when  the third text of a column */
+static bool differs(const char *when, struct slice use, const struct texts *met)
+{
+    for (uint32_t i = 0; i < met->count; i++) {
+        if (strstr(when, met->items[i]) != NULL) {
+            return true;
+        }
+    }
+    return slice_is(use, when);
+}
+
+/* @param line  of the setting, without its end; it is cut at its tab */
+static int check_line(struct queried_forms *f, char *line, struct reformed *found, struct error *e)
+{
+    char *tab = strchr(line, '\t');
+    line[strcspn(line, "\t")] = '\0';
     struct slice word = {line, strcspn(line, " ")};
     bool is_side = slice_is(word, "side");
     struct slice use = is_side || slice_is(word, "stage") ? slice_of("") : word;
-    char *end = NULL;
-    unsigned long index = strtoul(line + word.size, &end, 10);
-    check(*end == ' ' && index < (is_side ? g->side_count : g->stage_count));
-    const char *name = end + 1;
-    const char *label =
-        is_side ? g->sides[index].label : g->operators[g->stages[index].operator_id].label;
-    const struct settings *query = is_side ? &g->sides[index].settings : &g->stages[index].settings;
-    bool is_in_past = settings_flag(query, use.size == 0 ? "has_forms_in_past" : "may_lack_facts");
-    if (f->recorded != NULL && !(is_in_past && is_recorded_otherwise(f, (uint32_t)index))) {
+    struct named_column c = read_column(f->job->options.graph, line + word.size, is_side);
+    bool is_in_past =
+        settings_flag(c.query, use.size == 0 ? "has_forms_in_past" : "may_lack_facts");
+    if (f->recorded != NULL && !(is_in_past && is_recorded_otherwise(f, c.index))) {
         return 0;
     }
+    OWNED_TEXTS met = {0};
     const struct texts *columns = NULL;
-    int rc = ask(f, query, label, &columns, e);
+    int rc = tab != NULL ? list_met(f, tab + 1, &met, e) : 0;
+    rc = rc == 0 ? ask(f, c.query, c.label, &columns, e) : rc;
     for (uint32_t i = 0; rc == 0 && i + 2 < columns->count; i += 3) {
         char *const *column = columns->items + i;
-        bool is_named = *name == '\0' || strcmp(name, column[0]) == 0;
-        if (is_named && slice_is(use, column[2]) && (found->what == NULL || is_in_past)) {
+        if (is_named(&c, column) && differs(column[2], use, &met) &&
+            (found->what == NULL || is_in_past)) {
             memory_free(found->what);
-            *found = (struct reformed){describe(column, *name != '\0', label), is_in_past, NULL};
-            if (settings_flag(query, "gives_versions")) {
-                found->table = identity_find(&f->job->identities, IDENTITY_STATE, (uint32_t)index);
+            *found =
+                (struct reformed){describe(column, *c.name != '\0', c.label), is_in_past, NULL};
+            if (settings_flag(c.query, "gives_versions")) {
+                found->table = identity_find(&f->job->identities, IDENTITY_STATE, c.index);
             }
             break;
         }

@@ -8,7 +8,8 @@
  *     stage INDEX COLUMN    it keeps a column of a lookup or a followed table
  *     side INDEX COLUMN     ...or of a side table
  *     key INDEX COLUMN      v2 converts its keys by the type of a followed table's column
- *     met INDEX COLUMN      ...and another column makes the same part of those keys
+ *     met INDEX COLUMN      ...and a tab follows, and then INDEX COLUMN of another column that
+ *                           makes the same part of those keys; or nothing, for a key of events
  *
  * An empty name stands for all columns, and "#" for those of a table's key. The past of a table
  * `has_forms_in_past`, and with `may_lack_facts`, it has no types by which to convert its keys.

@@ -82,28 +82,37 @@ function Finder:add(found, term, seen)
    seen[term] = true
 end
 
+--- Add the lines for columns that make the same part of a key.
+---@param found table<string, true>
+---@param meeting table<string, true> the columns, as in a line; "" for a key of events
+local function add_meeting(found, meeting)
+   for name in pairs(meeting) do
+      if name ~= "" then found[("key %s\n"):format(name)] = true end
+      for other in pairs(name ~= "" and meeting or {}) do
+         if other ~= name then found[("met %s\t%s\n"):format(name, other)] = true end
+      end
+   end
+end
+
 --- Add the columns that make a key, or one part of it, if the key is converted (key_types.lua).
 ---@param found table<string, true>
 ---@param list table<integer, tidemill.KeyOrigin> of the inputs
----@param of_whole table<string, true> the columns that are the whole key, as in a line
+---@param of_whole table<string, true> what makes the whole key, as for add_meeting
 function Finder:add_converted(found, list, of_whole)
    local meeting, parts = {}, {}
    for name in pairs(of_whole) do meeting[name] = true end
    for input, origin in pairs(list) do
+      if origin.is_open then meeting[""] = true end
       for _, column in ipairs(origin.columns) do
          local name = column.name == "#" and "#" or column.name:match("^%.(%C+)$") or ""
-         meeting[("%d %s\n"):format(self.plan.stage_of[column.node] - 1, name)] = true
+         meeting[("%d %s"):format(self.plan.stage_of[column.node] - 1, name)] = true
       end
       for i, part in ipairs(origin.parts) do
          parts[i] = parts[i] or {}
          parts[i][input] = part
       end
    end
-   local has_several = next(meeting, (next(meeting))) ~= nil
-   for name in pairs(meeting) do
-      found["key " .. name] = true
-      if has_several then found["met " .. name] = true end
-   end
+   add_meeting(found, meeting)
    for _, part in ipairs(parts) do self:add_converted(found, part, meeting) end
 end
 

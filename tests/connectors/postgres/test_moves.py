@@ -6,6 +6,7 @@ from followed import Follower
 from harness import check_equal
 from keyed_tables import V2, create_database
 
+UUID = "A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11"
 COUNT = ':updates():running():count():named("n"):updates():to_files("out")'
 
 
@@ -36,6 +37,8 @@ def test_a_move_is_refused_if_the_keys_of_events_get_another_form(place, columns
 @pytest.mark.parametrize("a, b, value, is_refused", [
     ("date", "timestamp", "2024-05-01", True), ("cidr", "inet", "10.0.0.1", True),
     ("real", "int8", "123456792", True), ("int4", "int8", "7", False), ("text", "text", "Ann", False),
+    ("text", "uuid", UUID, True), ("uuid", "uuid", UUID, False), ("date", "date", "2024-05-01", False),
+    ("timestamptz", "timestamp", "2024-05-01", True), ("numeric", "float8", "7", True),
 ])
 def test_a_move_is_refused_if_types_meet_in_a_key_of_events(place, a, b, value, is_refused):
     db = create_database("".join(
@@ -48,6 +51,16 @@ def test_a_move_is_refused_if_types_meet_in_a_key_of_events(place, a, b, value, 
     else:
         job.run().exits(0)
         check_equal(job.lines("out")[-1][1], 3, "the count")
+
+
+@pytest.mark.parametrize("kind, value", [("uuid", UUID), ("date", "2024-05-01")])
+def test_a_move_is_refused_if_events_meet_a_uuid(place, kind, value):
+    db = create_database(f"CREATE TABLE t (k {kind} PRIMARY KEY); INSERT INTO t VALUES ('{value}')")
+    place.write("in/1.jsonl", f'{{"k": "{value}"}}\n')
+    job = moved(place, db, """job:file_stream("in", { format = "json" }):key_by("k")
+        :left_outer_join(db:table("t")):running():count():named("n"):to_files("out")""")
+    check_equal("uuid has another form" in job.run().exits(3 if kind == "uuid" else 0).err,
+                kind == "uuid", "the reason")
 
 
 def test_a_move_keeps_events_by_dates_that_meet_no_other_column(place):

@@ -1,6 +1,7 @@
 /*
- * What a side table's query, and a move between editions, need of each kind of database.  @thread
- * any
+ * What a side table's query, and a move between editions, need of each kind of database.
+ *
+ * @thread any
  */
 #pragma once
 
@@ -19,9 +20,11 @@ struct query_ops {
     int (*read)(const struct settings *settings, const atomic_bool *is_stopped,
                 struct buffer *lines, struct error *e);
     /** Connect, and add three texts for each column whose values differ between the editions: its
-     *  name, its type, and when they differ: "" for always, "key", or "met" (queried_forms.h). The
-     *  columns are those of `relation`, whose key is named "#" too, or else of `query`, which may
-     *  be a lookup's. NULL: the kind has no setting `keeps_values`. */
+     *  name, its type, and when they differ (queried_forms.h): "" for always; "key"; or "met
+     * <A><B>" where it meets the type A or B, and with "<>" a value of no known type. The columns
+     * are those of `query`, which may be a lookup's, or of `relation`. Its key is named "#" too,
+     * and each of its columns is also added with "type". NULL: the kind has no setting
+     * `keeps_values`. */
     int (*list_reformed)(const struct settings *settings, struct texts *columns, struct error *e);
 };
 
