@@ -25,3 +25,24 @@ it("v2 cuts a message into lines if its format has one record in each", function
    assert.is_false(cuts("tidemill.v2", 'format = "json"'))
    assert.is_false(cuts("tidemill", 'format = "logfmt"'))
 end)
+
+it("a stream that was made again is read from the nanosecond after the last message", function()
+   local use = half.load(('local job = require("tidemill").job("j") %s return job')
+      :format(SCRIPT:format(""))).nodes[1].connector
+   local function start_after(last_ms, last_ns)
+      local nats, config = {}, nil
+      function nats.ask(_, subject, body)
+         config = subject:find("^CONSUMER") and body.config
+         assert(not config, "enough")
+         return { config = { retention = "limits" }, state = { first_seq = 1, last_seq = 1 } }
+      end
+      assert.error_matches(function()
+         use.definition.read(use.options, { sequence = 5, last_ms = last_ms, last_ns = last_ns },
+            { state = { nats = nats }, warn = function() end })
+      end, "enough")
+      return config.opt_start_time
+   end
+   assert.equal("2024-05-01T10:00:00.007000042Z", start_after(1714557600007, "000041"))
+   assert.equal("2024-05-01T10:00:01.000000000Z", start_after(1714557600999, "999999"))
+   assert.equal("2024-05-01T10:00:00.008000000Z", start_after(1714557600007, nil))
+end)

@@ -28,6 +28,16 @@ local function nanoseconds_of(time)
    return ((time:match("%.(%d+)") or "") .. "000000000"):sub(4, 9)
 end
 
+--- The first time after the last message of a position, as the server reads it.
+---@param at tidemill.NatsPosition
+---@return string
+local function time_after(at)
+   local ns = tonumber(at.last_ns or NS_PER_MS - 1) + 1
+   local ms = (at.last_ms or 0) + math.floor(ns / NS_PER_MS)
+   return ("%s.%03d%06dZ"):format(mill.format_time(ms, "%Y-%m-%dT%H:%M:%S"), ms % 1000,
+      ns % NS_PER_MS)
+end
+
 --- Compare the time of a message with the one that we have noted. The stream's `created` cannot
 --- stand in for this: in 2.9, it changes when the server restarts after an edit of the stream.
 ---@param o table
@@ -114,7 +124,7 @@ local function make_consumer(o, net, info, at)
    }
    if has_gone_back(o, nats, state, at) then
       config.deliver_policy = "by_start_time"
-      config.opt_start_time = mill.format_time((at.last_ms or 0) + 1)
+      config.opt_start_time = time_after(at)
       net.warn("stream_resets", ("the stream was made again or restored since message %d. The job "
          .. "reads the messages that are newer; unread ones of the old stream are lost")
          :format(at.sequence))
@@ -127,7 +137,7 @@ local function make_consumer(o, net, info, at)
    net.state.batch = math.min(made.config.max_batch or PULL_MESSAGES, PULL_MESSAGES)
    net.state.at_start = { pending = made.num_pending, sequence = state.last_seq }
    if config.opt_start_seq then return at end
-   return { sequence = made.delivered.stream_seq, last_ms = at.last_ms }
+   return { sequence = made.delivered.stream_seq, last_ms = at.last_ms, last_ns = at.last_ns }
 end
 
 ---@param message tidemill.NatsMessage
