@@ -95,6 +95,30 @@ it("a running job goes on if the first and the last records are updated", functi
    assert.same({ 38, {} }, { #run.records, run.warnings })
 end)
 
+--- Records with the same ids replace those of a running job. Only the first 40 have later times.
+local function replace_while_running(first_old_time)
+   local rows, shop = {}, "test"
+   for id = 1, 30 do rows[id] = { id = id, at = 1714557600 + 100 * id } end
+   local run = run_of(BY_TIME, rows, function(row)
+      return ('{"id":%d,"at":%d,"name":"%s %d"}'):format(row.id, row.at, shop, row.id)
+   end)
+   change_while_running(run, function()
+      shop = "real"
+      for i = 1, 60 do rows[i] = { id = 40 + i, at = first_old_time + i } end
+      for id = 1, 40 do rows[60 + id] = { id = id, at = 1714567600 + id } end
+   end)
+   return run
+end
+
+it("a running job stops at records that are older than all that it has read", function()
+   local run = replace_while_running(1714500000)
+   assert.same({ true, 30 }, { run.is_refused, #run.records })
+end)
+
+it("a running job warns if all that it remembers has changed, and others are passed", function()
+   assert.matches("%-%-reread", replace_while_running(1714558000).warnings.changed_last_rows)
+end)
+
 it("a running job stops at other records, although the last one is the same", function()
    local rows, shop = {}, "test"
    for id = 1, 35 do rows[id] = { id = id } end

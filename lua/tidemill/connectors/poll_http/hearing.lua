@@ -21,11 +21,13 @@ local M = {}
 ---@field is_paged boolean? the list has more than that page
 ---@field top string the highest rank of the position
 ---@field strangers integer unknown records that the position would pass over
+---@field lowest string? the lowest rank among those
 ---@field has_older boolean? a record is not known to be younger than the witnesses
 ---@field is_cut boolean? it has given up before the end of the list
 
 ---@class tidemill.Hearing
 ---@field is_urgent boolean? a pass has asked for it
+---@field reads_all boolean? a shorter search has not been enough
 ---@field first tidemill.WitnessSearch?
 ---@field second tidemill.WitnessSearch?
 ---@field testimony tidemill.Testimony? once it is over
@@ -94,6 +96,13 @@ local function has_newest(s, search)
    return true
 end
 
+---@param search tidemill.WitnessSearch
+---@param item tidemill.CursorItem
+local function note_stranger(search, item)
+   search.strangers = search.strangers + 1
+   if item.rank <= (search.lowest or item.rank) then search.lowest = item.rank end
+end
+
 ---@param s tidemill.PolledApi
 ---@param search tidemill.WitnessSearch
 ---@param items tidemill.CursorItem[] of a page
@@ -101,7 +110,7 @@ local function note_items(s, search, items)
    s.cursor:match(items)
    reunion.find(s, items, search.found, search.guesses)
    for _, item in ipairs(items) do
-      if not item.entry and is_passed(search, item) then search.strangers = search.strangers + 1 end
+      if not item.entry and is_passed(search, item) then note_stranger(search, item) end
       if item.rank and not is_passed(search, item) then search.has_later = true end
       search.has_older = search.has_older or not is_younger(s, item)
    end
@@ -211,14 +220,25 @@ local function is_updated(witness, item)
    return old ~= nil and new ~= nil and new > old
 end
 
---- Whether the newest witnesses are all there, and some have moved to later cursor values. At a
---- start, one must also be unchanged: another server may have the same keys at later values.
+--- Whether an unknown record comes before the first that was read, so it was not just forgotten.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@return boolean
+local function has_unread(s, search)
+   local first = s.api.order == "rising" and scale.rank(s.witnesses[1].value or "")
+   return first and search.lowest and search.lowest < first or false
+end
+
+--- Whether the newest witnesses are all there, and some have moved to later cursor values. Other
+--- data may have the same keys at later values. So one witness must also be unchanged, unless the
+--- job runs and may have read all unknown records.
 ---@param s tidemill.PolledApi
 ---@param hearing tidemill.Hearing
 ---@param t tidemill.Testimony
 ---@return boolean
 local function have_moved_on(s, hearing, t)
-   if t.newest.gone > 0 or not hearing.is_urgent and t.all.same == 0 then return false end
+   local is_trusted = t.all.same > 0 or hearing.is_urgent and not has_unread(s, hearing.first)
+   if t.newest.gone > 0 or not is_trusted then return false end
    for i, item in pairs(hearing.first.found) do
       if is_updated(s.witnesses[i], item) then return true end
    end
@@ -263,6 +283,22 @@ local function is_second_change(s, item)
    return #s.witnesses < COUNT and s:is_by_value() and item.earlier ~= nil and not item.entry
 end
 
+--- Whether the old witnesses have changed too, in a field that has not changed before, while the
+--- position passes over unknown records.
+---@param s tidemill.PolledApi
+---@param hearing tidemill.Hearing
+---@return boolean
+local function have_all_changed(s, hearing)
+   local t, fickle = assert(hearing.testimony), s.api.fickle or {}
+   if t.is_akin or t.all.changed < 2 * COUNT or hearing.first.strangers == 0 then
+      return false
+   end
+   for name in pairs(t.differing) do
+      if not fickle[name] then return true end
+   end
+   return false
+end
+
 --- Whether to say that the data may be other data, although nothing is refused. While the job runs,
 --- it is usual that the newest records change, or that a queue loses all of them.
 ---@param s tidemill.PolledApi
@@ -272,6 +308,7 @@ end
 local function is_worth_a_warning(s, hearing, is_start)
    local t = assert(hearing.testimony)
    if hearing.is_same ~= nil or not witnesses.has_lost_newest(t) then return false end
+   if have_all_changed(s, hearing) then return true end
    for i, item in pairs(hearing.first.found) do
       if is_updated(s.witnesses[i], item) or is_second_change(s, item) then return false end
    end
@@ -291,16 +328,45 @@ local function is_adopted_change(s, t)
    return next(t.differing) ~= nil
 end
 
+--- Whether a witness differs in a field that has not changed before. Then the others are worth a
+--- search through the whole list.
+---@param s tidemill.PolledApi
+---@param search tidemill.WitnessSearch
+---@return boolean
+local function has_new_change(s, search)
+   for i, item in pairs(search.is_cut and search.found or {}) do
+      local finding = witnesses.compare(s.witnesses[i], item.text, s.api.fickle or {})
+      if finding == "changed" or finding == "other" then return true end
+   end
+   return false
+end
+
+---@param s tidemill.PolledApi
+---@param hearing tidemill.Hearing
+---@param is_same_server boolean
+---@return table<integer, string|false> texts as for witnesses.hear
+---@return integer pages_max
+local function search_first(s, hearing, is_same_server)
+   local was_read = hearing.is_urgent and s.api.order == "falling" or not s.cursor.floor
+   local reads_all = is_same_server and (was_read or hearing.reads_all)
+   local pages_max = reads_all and ALL_PAGES_MAX or PAGES_MAX
+   hearing.first = hearing.first or new_search(s)
+   local texts = run_search(s, hearing.first, pages_max)
+   if reads_all or not (is_same_server and has_new_change(s, hearing.first)) then
+      return texts, pages_max
+   end
+   hearing.first, hearing.reads_all = nil, true
+   return search_first(s, hearing, is_same_server)
+end
+
 ---@param s tidemill.PolledApi as it was stored
 ---@param hearing tidemill.Hearing
 ---@param is_same_server boolean
 ---@return boolean|"suspect"|nil is_same
 ---@return string? why
 function M.hold(s, hearing, is_same_server)
-   local was_read = hearing.is_urgent and s.api.order == "falling" or not s.cursor.floor
-   local pages_max = was_read and is_same_server and ALL_PAGES_MAX or PAGES_MAX
-   hearing.first = hearing.first or new_search(s)
-   local t = witnesses.hear(s.witnesses, run_search(s, hearing.first, pages_max), function()
+   local texts, pages_max = search_first(s, hearing, is_same_server)
+   local t = witnesses.hear(s.witnesses, texts, function()
       if not hearing.second then s.net.pause(cursor.LOOK_MS) end
       hearing.second = hearing.second or new_search(s)
       return run_search(s, hearing.second, pages_max)

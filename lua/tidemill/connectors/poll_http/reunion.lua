@@ -113,7 +113,10 @@ function M.see(s, pass, items)
       pass.is_confirmed = true
    end
    for _, item in ipairs(items) do
-      if item.entry and item.entry.version == item.version then pass.is_confirmed = true end
+      local entry = item.entry -- one that this pass has met may be of the other data itself
+      if entry and not entry.is_met and entry.version == item.version then
+         pass.is_confirmed = true
+      end
    end
    return false
 end
@@ -131,26 +134,25 @@ function M.holds_back(pass, bytes)
       and bytes < HELD_BYTES_MAX
 end
 
---- If the newest come first, they are on the first pages. A pass that was resumed has missed them.
+--- If the newest come first, they are on the first pages. The pass stores them, since it may be
+--- resumed far from there.
 ---@param s tidemill.PolledApi
----@param newest tidemill.CursorItem[]
 ---@param items tidemill.CursorItem[]
-local function note_head(s, newest, items)
-   local pages = s.pass.pages
-   if pages ~= (s.met.head_pages or 0) then return end
-   for i = 1, math.min(#items, 2 * witnesses.COUNT - #newest) do
-      table.insert(newest, 1, items[i])
+local function note_head(s, items)
+   local head = s.pass.head or {}
+   for i = 1, math.min(#items, 2 * witnesses.COUNT - #head) do
+      table.insert(head, 1, M.witness_of(s.o, items[i]))
    end
-   s.met.head_pages = pages + 1
+   s.pass.head = head
 end
 
 --- Note the newest records of a pass so far. The very first records become the old witnesses.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] of a page
 function M.note(s, items)
+   if s.api.order == "falling" then return note_head(s, items) end
    local newest, count = s.met.newest or {}, witnesses.COUNT
    s.met.newest = newest
-   if s.api.order == "falling" then return note_head(s, newest, items) end
    for i, item in ipairs(items) do
       if not s.witnesses[count] and s.pass.is_confirmed then
          witnesses.add(s.witnesses, M.witness_of(s.o, item))
@@ -165,7 +167,9 @@ end
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.keep(s, pass)
-   for _, item in ipairs(pass.is_confirmed and s.met.newest or NONE) do
+   if not pass.is_confirmed then return end
+   for _, witness in ipairs(pass.head or NONE) do witnesses.add(s.witnesses, witness, true) end
+   for _, item in ipairs(s.met.newest or NONE) do
       witnesses.add(s.witnesses, M.witness_of(s.o, item), s.api.order == "falling")
    end
 end
