@@ -44,8 +44,7 @@ it("learns from a new record that the newest come first", function()
    run:live(run.api.now + 60000)
    for n = 22, 26 do table.insert(list, 1, ('{"n":%d}'):format(n)) end
    run:live(run.api.now + 60000)
-   assert.equal(26, #run.records)
-   assert.same({ unordered_pages = run.warnings.unordered_pages }, run.warnings)
+   assert.same({ 26, {} }, { #run.records, run.warnings })
 end)
 
 it("is not misled for good by a late record at the head", function()
@@ -106,18 +105,20 @@ it("does not read changed records again that have no name, and are in order of t
    assert.same({ 41, {} }, { #run.records, run.warnings })
 end)
 
-it("does not search early pages for records without a name, and says if one comes again", function()
-   local list = numbered(41)
-   local run = run_of(list, 5)
-   run:live(run.api.now + 60000)
-   list[2], list[41] = '{"n":-2}', '{"n":-41}'
-   run:live(run.api.now + 2000000)
-   assert.same({ 42, list[41] }, { #run.records, run.records[42] })
-   assert.is_nil(run.warnings.shifted_pages)
-   assert.matches("no order by time", run.warnings.unordered_pages)
-   list[35] = '{"n":-35}'
-   assert.equal(list[35], run:once())
-   assert.matches("set key", run.warnings.shifted_pages)
+it("searches a list without names or an order, and says if a record may come again", function()
+   for _, grows_in_front in ipairs { false, true } do
+      local list = numbered(41)
+      local run = run_of(list, 5)
+      run:live(run.api.now + 60000)
+      table.insert(list, grows_in_front and 1 or 42, '{"n":42}')
+      run:live(run.api.now + 60000)
+      table.insert(list, 18, '{"n":43}')
+      run:live(run.api.now + 2000000)
+      assert.same({ 43, list[18], {} }, { #run.records, run.records[43], run.warnings })
+      list[20] = '{"n":-20}'
+      assert.equal(list[20], run:once())
+      assert.matches("set key", run.warnings.shifted_pages)
+   end
 end)
 
 --- A list whose records have the ids from `first` to `last`.

@@ -2,8 +2,10 @@
 -- simulated clock. POLL_SEEDS=1-1000 chooses the seeds; with one seed, it prints the requests.
 local simulation = require "tests.connectors.poll_http.simulation"
 
+local HARD_SEEDS = "664 826 997 1355 1670 1825 2581 2743 5024 5850 5920 6419"
+
 it("each record comes once", function()
-   local seeds, failures = os.getenv("POLL_SEEDS") or "1-20", {}
+   local seeds, failures = os.getenv("POLL_SEEDS") or "1-20 " .. HARD_SEEDS, {}
    for first, last in seeds:gmatch("(%d+)%-?(%d*)") do
       for seed = tonumber(first), tonumber(last) or tonumber(first) do
          local wrong, run = simulation.run(seed)

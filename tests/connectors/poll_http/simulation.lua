@@ -36,6 +36,14 @@ function Run:keep(request)
    table.insert(self.story, "give " .. request.lines:gsub(',"created[^\n]*', ""):gsub("\n", " "))
 end
 
+function Run:ask(url)
+   local api = self.api
+   if (api.requests or 0) >= REQUESTS_MAX then return nil, "it never rests" end
+   local status, headers, body = api:answer(url)
+   table.insert(self.story, ("%.0f %s %d %s"):format(api.now, url, status, body))
+   return { status = status, headers = headers, body = body }
+end
+
 function Run:call(name, request)
    local api = self.api
    if self.calls_left == 0 then return nil, "killed" end
@@ -50,9 +58,7 @@ function Run:call(name, request)
    elseif name == "give" then
       self:keep(request)
    elseif name == "http" then
-      local status, headers, body = api:answer(request.url)
-      table.insert(self.story, ("%.0f %s %d %s"):format(api.now, request.url, status, body))
-      return { status = status, headers = headers, body = body }
+      return self:ask(request.url)
    end
    return true
 end
@@ -116,6 +122,7 @@ function Run:judge_warnings()
          and (api.size >= 10 or api.is_unreadable),
       unordered_pages = api.is_by_creation and not api.options.next
          or not api.has_times and api.paging ~= "id" and #api.rows > 2000,
+      short_overlaps = api.has_backlog,
       changed_last_rows = api.rows[1] and api.rows[1].is_deleted, -- it was the only record
    }
    for name, text in pairs(self.warnings) do
@@ -148,7 +155,7 @@ function Run:judge_replacement(roll)
       end
    end
    api:pass(0)
-   self:live(api.now + QUIET_MS)
+   self:live(api.now + 3 * QUIET_MS) -- an idle job may look back only in one poll of 30
    if not self.is_refused then return "it goes on with other data" end
    local may_leak = api.paging == "opaque id" and not api.is_falling
    return #self.records > count + (may_leak and 1 or 0) and "it gives other data" or nil
@@ -174,6 +181,33 @@ function M.run(seed, habits)
    end)
    if ok and not wrong then return nil, run end
    return ("seed %d (%s): %s"):format(seed, api:describe(), wrong), run
+end
+
+--- Like M.run, but once there come more records than a position remembers.
+--- @return what is wrong, and the run
+function M.run_backlog(seed)
+   local roll = mock_api.dice(seed + 2e6)
+   local api = mock_api.new(seed, { count = ({ 2, 400, 1500, 2500 })[roll(4)], size = 100 * roll(3),
+      is_by_name = false, has_backdated = false, has_late = false, has_backlog = true })
+   api.has_deletions = api.has_deletions and not api.by_offset -- no token tells that it is one
+   local run, kills, count = M.new(api), roll(2) == 1, 1500 + roll(3000)
+   local ok, wrong = pcall(function()
+      run:live(api.now + 20000 * roll(3))
+      local began = math.floor(api.now / 1000) + 1
+      api:pass(1000 * (count + 2))
+      for i = 1, count do api:insert(began + math.floor(i / api.ties), 0) end
+      local ending = api.now + 30000
+      api.is_busy = true
+      while api.now < ending do
+         run:live(ending, kills and roll(60) or nil)
+         api:pass(roll(2000))
+      end
+      api.is_busy, api.error_rate = false, 1e9
+      run:live(api.now + QUIET_MS / 2)
+      return run:judge()
+   end)
+   if ok and not wrong then return nil, run end
+   return ("seed %d (%s), %d of %d: %s"):format(seed, api:describe(), count, #api.rows, wrong), run
 end
 
 --- An API without surprises, but for the given habits.

@@ -32,3 +32,32 @@ it("says at once that it cannot watch a long list without an order by time", fun
    assert.equal(2200, #run.records)
    assert.matches("no order by time", run.warnings.unordered_pages)
 end)
+
+--- The warnings about a list that grows from one record to 2,300, in pages of 500.
+local function warnings_of(options, text_of, is_falling)
+   local list = {}
+   local run = simulation.new(simulation.played_api(options, function(path)
+      local at = tonumber(path:match("at=(%d+)") or 0)
+      return "[" .. table.concat(list, ",", at + 1, math.min(at + 500, #list)) .. "]",
+         { link = list[at + 501] and ("<?at=%d>; rel=next"):format(at + 500) }
+   end))
+   for _, count in ipairs { 1, 2, 2300 } do
+      for n = #list + 1, count do table.insert(list, is_falling and 1 or n, text_of(n)) end
+      run:live(run.api.now + 60000)
+   end
+   assert.equal(2300, #run.records)
+   return run.warnings
+end
+
+it("sees the order of a long list in a key, a nested time, or a later page", function()
+   local function with_time(format, ties)
+      return function(n) return format:format(n * 7919 % 2311, 1.7e9 + math.max(n - ties, 0)) end
+   end
+   local FLAT, NESTED = '{"id":"u%d","time":%d}', '{"id":"u%d","attributes":{"created":%d}}'
+   assert.same({}, warnings_of({}, with_time(FLAT, 0), true))
+   assert.same({}, warnings_of({}, with_time(FLAT, 600)))
+   assert.same({}, warnings_of({}, with_time(NESTED, 0)))
+   assert.same({}, warnings_of({ key = "n" }, function(n) return ('{"n":%d}'):format(n) end))
+   local advice = warnings_of({ key = "id" }, with_time(FLAT, 2300)).unordered_pages
+   assert.matches("missed; ask for an order by time", advice)
+end)

@@ -119,17 +119,21 @@ local function mark_of(entry) return { rank = entry.rank, place = entry.place } 
 -- --- the stored form ---
 
 --- Entries are stored in groups, with the rank and the time of the last. Both err on the safe side.
+--- The lowest settled entries stay settled, since a pass may have to stop at them.
+---@param c tidemill.Cursor
 ---@param entries tidemill.CursorEntry[] sorted
 ---@return table[] groups
-local function pack(entries)
-   local groups, parts, ms, widest = {}, {}, 0, 0
-   for _, entry in ipairs(entries) do
+local function pack(c, entries)
+   local groups, parts, ms, widest, settled = {}, {}, 0, 0, 0
+   for i, entry in ipairs(entries) do
       widest = math.max(widest, type(entry.place) == "string" and #entry.place or 0)
+      if settled == i - 1 and c:is_settled(entry) then settled = i end
    end
    local size = #entries / math.min(GROUPS_MAX, MARKS_BYTES_MAX / 2 / (widest + 80))
    for i, entry in ipairs(entries) do
       parts[#parts + 1], ms = entry.digest .. entry.version, math.max(ms, entry.ms)
-      if i == #entries or #parts >= size and entries[i + 1].rank ~= entry.rank then
+      local may_end = #parts >= size or i == settled
+      if i == #entries or may_end and entries[i + 1].rank ~= entry.rank then
          groups[#groups + 1] =
             { rank = entry.rank, place = entry.place, ms = ms, digests = table.concat(parts) }
          parts, ms = {}, 0
@@ -145,7 +149,7 @@ function Cursor:save()
    return {
       floor = self.floor, ceiling = self.ceiling, settled_ms = self.settled_ms, shape = self.shape,
       restless = self.restless, is_probed = self.is_probed,
-      met = pack(lists[true]), others = pack(lists[false]),
+      met = pack(self, lists[true]), others = pack(self, lists[false]),
    }
 end
 
@@ -278,26 +282,37 @@ function Cursor:ignore(names)
    self:filter(function() return true end) -- for the indexes
 end
 
+--- The fields of a record that have changed at each look.
+---@param last { item: tidemill.CursorItem, names: table? }
+---@param item tidemill.CursorItem
+---@return table<string, true>
+local function find_lasting(last, item)
+   local names = digest.differences(last.item.text, item.text)
+   for name in pairs(names) do names[name] = (last.names or names)[name] end
+   return names
+end
+
 --- Compare the changed records of one more look with those of the earlier looks.
 ---@param watched table<string, { item: tidemill.CursorItem, names: table?, changes: integer }>
 ---@param changed table<string, tidemill.CursorItem>
 ---@return table<string, true>? restless the fields, if a record has changed at each look
----@return boolean is_calm the records have stayed the same
+---@return "calm"|"busy"|nil finding the records have stayed the same, or have new times of change
 local function watch(watched, changed)
-   local restless, same, others = nil, 0, 0
+   local restless, finding, has_others = nil, nil, false
    for id, item in pairs(changed) do
       local last, now = watched[id], { item = item, changes = 0 }
-      local has_new_time = last and last.item.changed_at ~= item.changed_at
-      if has_new_time or last and last.item.version == item.version then
-         same = same + 1
+      if last and last.item.changed_at ~= item.changed_at then
+         finding = finding or "busy"
+      elseif last and last.item.version == item.version then
+         finding = "calm"
       elseif last then
-         now.changes, now.names = last.changes + 1, digest.differences(last.item.text, item.text)
-         for name in pairs(now.names) do now.names[name] = (last.names or now.names)[name] end
-         restless, others = now.changes >= RESTLESS_CHANGES and now.names or restless, others + 1
+         now.changes, now.names = last.changes + 1, find_lasting(last, item)
+         restless, has_others = now.changes >= RESTLESS_CHANGES and now.names or restless, true
       end
       watched[id] = now
    end
-   return restless, same > 0 and others == 0
+   if has_others then finding = nil end
+   return restless, finding
 end
 
 --- Look at a page until its changed records have come to rest, or never do.
@@ -312,9 +327,10 @@ function Cursor:find_restless(items, pass, look)
    for _ = 1, LOOKS_MAX do
       local changed = find_changed(items, is_probe)
       if not next(changed) then break end
-      local restless, is_calm = watch(watched, changed)
-      if restless or is_calm then
-         self.is_probed, self.is_calm = true, is_calm and not is_probe
+      local restless, finding = watch(watched, changed)
+      if finding == "busy" then break end -- that tells nothing about other fields
+      if restless or finding then
+         self.is_probed, self.is_calm = true, finding ~= nil and not is_probe
          return items, restless
       end
       items = look()
@@ -450,6 +466,12 @@ function Cursor:raise(mark)
    if not mark or self.floor and mark.rank <= self.floor.rank then return end
    self.floor = mark
    self:filter(function(entry) return entry.rank > mark.rank end)
+end
+
+--- Give up a pass that has forgotten nothing. All entries stay, for the pass that replaces it.
+function Cursor:abandon()
+   assert(not self.ceiling)
+   for _, entry in ipairs(self.entries) do entry.is_met = false end
 end
 
 --- End a pass, and leave room for the next.

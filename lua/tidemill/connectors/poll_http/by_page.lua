@@ -12,6 +12,7 @@ local M = {}
 
 local HEAD_RECORDS_MAX = 20
 local RECORDS_TO_TRUST = 5 -- fewer may be in an order by chance
+local RECORDS_TO_TRUST_ANYWHERE = 20 -- a list has many pages, so one may be in an order by chance
 local HEAD_PAGES_MAX = 100
 local PAGES_KEPT = 2 -- settled ones, in case pages shift
 local ANCHORS = 300 -- settled records at which a pass from the head can stop
@@ -36,9 +37,11 @@ end
 ---@return tidemill.CursorMark? from nil for the first page
 local function choose_start(s, pass)
    local c = s.cursor
-   local base = c.floor
+   local function is_settled(entry) return c:is_settled(entry) end
+   local base, near = c.floor, c.floor
    if sweeps.keeps_all(s) then
-      base = c:find(PAGES_KEPT * s.api.largest, nil, function(entry) return c:is_settled(entry) end)
+      base = c:find(PAGES_KEPT * s.api.largest, nil, is_settled)
+      near = c:find(2 * PAGES_KEPT * s.api.largest, nil, is_settled)
    end
    if pass.is_sweep then
       pass.is_whole, pass.old_rank = true, base and base.rank
@@ -46,8 +49,8 @@ local function choose_start(s, pass)
    end
    local from = base
    if not pass.is_thorough then from = c:find(0) end
-   pass.from, pass.near = from and from.rank, base and base.rank
-   pass.is_whole = pass.from == pass.near
+   pass.from, pass.near = from and from.rank, near and near.rank
+   pass.is_whole = pass.from == (base and base.rank)
    return from
 end
 
@@ -207,6 +210,17 @@ local function keep_head(s, items)
    s.api.head = head
 end
 
+--- A short page does not turn a known order: a changed record may have moved behind newer ones.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@return "rising"|"falling"|nil
+local function guess_order(s, page)
+   local guess = scale.guess_order(page.records, s.o.key)
+   local is_turn = s.api.order == "rising" and guess == "falling"
+   if is_turn and #page.records < RECORDS_TO_TRUST then return nil end
+   return guess
+end
+
 --- Learn the order from the first page.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer
@@ -214,11 +228,13 @@ end
 ---@return boolean has_turned
 local function check_head(s, page, items)
    if not items[1] then return false end
-   local api, guess = s.api, scale.guess_order(page.records)
+   local api, guess = s.api, guess_order(s, page)
    local is_adopted = s.cursor.floor and not api.head
-   local falls = guess == "falling" or not guess and has_grown_in_front(s, page, items)
-   if not falls or not api.head then keep_head(s, items) end
-   api.order, api.is_by_time = api.order or guess, guess ~= nil
+   local falls = guess == "falling"
+   if not guess then falls = has_grown_in_front(s, page, items) end
+   if not (falls and api.head) then keep_head(s, items) end
+   api.order = api.order or guess
+   if not api.has_shown_time then api.is_by_time = guess ~= nil end
    api.is_nameless = items[1].id == nil
    if not falls then return false end
    if is_adopted then
@@ -227,6 +243,16 @@ local function check_head(s, page, items)
    end
    turn(s, guess ~= nil and #items >= RECORDS_TO_TRUST)
    return true
+end
+
+--- The first page may show no order because it was short, or has records of one time.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+local function look_for_time(s, page)
+   if s.api.is_by_time ~= false or #page.records < RECORDS_TO_TRUST_ANYWHERE then return end
+   if scale.guess_order(page.records, s.o.key) == (s.api.order or "rising") then
+      s.api.is_by_time, s.api.has_shown_time = true, true
+   end
 end
 
 --- Whether the order is open, and a page has a new record after all known ones.
@@ -245,6 +271,7 @@ end
 ---@param items tidemill.CursorItem[]
 ---@return "take"|"anew" verdict "anew": begin another pass
 function M.check(s, pass, page, items)
+   look_for_time(s, page)
    if s.api.order == "falling" then return "take" end
    local is_news, had_head = has_grown_behind(s, pass, items), s.api.head ~= nil
    if pass.is_at_head then
@@ -260,11 +287,15 @@ end
 -- --- the records ---
 
 --- The entries at which a pass from the head stops, whatever their age: older ones are forgotten.
+--- Those of a backlog that it begins again do not count, because its rest lies behind them.
 ---@param s tidemill.PolledApi
 ---@return table<tidemill.CursorEntry, true>
 local function anchors_of(s)
    if s.met.anchors then return s.met.anchors end
-   local anchors, entries = {}, s.cursor.floor and s.cursor:sorted() or {}
+   local anchors, entries, backlog_ms = {}, {}, s.pass.backlog_ms or math.huge
+   for _, entry in ipairs(s.cursor.floor and s.cursor:sorted() or {}) do
+      entries[#entries + 1] = entry.ms < backlog_ms and entry or nil
+   end
    for i = 1, math.ceil(#entries / 3) do anchors[entries[i]] = true end
    s.met.anchors = anchors
    return anchors
@@ -385,6 +416,18 @@ local function note_nameless(met, items, first_new)
    end
 end
 
+--- Likewise if the newest come first: whether it follows a known one.
+---@param met table
+---@param items tidemill.CursorItem[]
+local function note_nameless_behind(met, items)
+   for _, item in ipairs(items) do
+      met.has_known = met.has_known or item.entry ~= nil
+      if met.has_known and not (item.id or item.entry or item.is_plain) then
+         met.has_nameless_inside = true
+      end
+   end
+end
+
 --- Rank the records of a page.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -393,7 +436,10 @@ end
 function M.forgotten(s, pass, items)
    local api, first_known = s.api, nil
    if pass.is_sweep then pass_over_changes(s, pass, items) end
-   if api.order == "falling" then return rank_from_head(s, pass, items) end
+   if api.order == "falling" then
+      note_nameless_behind(s.met, items)
+      return rank_from_head(s, pass, items)
+   end
    api.count = api.count + 1
    for i, item in ipairs(items) do
       if goes_by_id(s) then api.count = api.count + 1 end
@@ -480,7 +526,8 @@ end
 ---@param pass tidemill.PagePass
 ---@param have_left boolean as from have_records_left
 local function check_growth(s, pass, have_left)
-   if have_left and s.met.has_nameless_inside then
+   local is_from_head = s.api.order == "falling"
+   if s.met.has_nameless_inside and (have_left or is_from_head and have_records_left(s, pass)) then
       s.net.warn("shifted_pages", "a record on an earlier page seems to have changed, and has come "
          .. "again; set key to the field that identifies a record")
    end

@@ -100,7 +100,8 @@ local function note_order(api, order)
    api.order = (api.order or order) == order and order or "mixed"
 end
 
---- Learn the order from a page, and from the end of the one before it.
+--- Learn the order from a page, and from the end of the one before it. That end is only a guess,
+--- because a record may have come in between.
 ---@param api table
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
@@ -108,22 +109,29 @@ local function learn_order(api, pass, items)
    local ranks = {}
    for i, item in ipairs(items) do ranks[i] = item.rank end
    local is_one_value = #items > 0 and ranks[1] == ranks[#ranks]
-   if not api.order and is_one_value and pass.last then table.insert(ranks, 1, pass.last) end
+   local is_guess = not api.order and is_one_value and pass.last ~= nil
+   if is_guess then table.insert(ranks, 1, pass.last) end
    local rises, falls = scale.count_steps(ranks)
+   if rises + falls == 0 then return end
+   if api.is_guess then api.order, api.bound, api.rises = nil, nil, 0 end
+   api.is_guess = is_guess or nil
    if rises > 0 then note_order(api, "rising") end
    if falls > 0 then note_order(api, "falling") end
    api.rises = math.min((api.rises or 0) + rises, RISES_TO_TRUST)
 end
 
---- In a list with the newest first, the parameter may select newer records, or the next page.
+--- In a list with the newest first, the parameter may select newer records, or the next page. It
+--- is tried with a value below the first record's, which only the former gets again.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[]
 local function learn_bound(s, items)
    local lowest = items[#items]
    if s.api.order ~= "falling" or s.api.bound or not s.o.parameter or not lowest then return end
-   local bound = "upper"
-   for _, item in ipairs(M.items(s, answers.find(s.o, s.net, { value = lowest.place })) or {}) do
-      if item.rank > lowest.rank then bound = "lower" end
+   local value = items[1].rank > lowest.rank and lowest.place or scale.step(lowest.place, -1)
+   if not value then return end
+   local bound, rank = "upper", scale.rank(value)
+   for _, item in ipairs(M.items(s, answers.find(s.o, s.net, { value = value })) or {}) do
+      if item.rank > rank then bound = "lower" end
    end
    s.api.bound = bound
 end
@@ -197,6 +205,18 @@ local function warn_of_disorder(s, pass, page, items, stray)
    s.net.warn("unordered_pages", text)
 end
 
+--- Whether all records of a page are new to the job, but too old to change in their second.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function is_backlog(s, pass, items)
+   for _, item in ipairs(items) do
+      if item.entry then return false end
+   end
+   return items[1] ~= nil and M.is_old(s, items, pass.began_ms)
+end
+
 --- Learn from a page, before its records are taken.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -215,7 +235,7 @@ function M.check(s, pass, page, items)
       pass.tie, pass.request, pass.sent = nil, { value = tie.sent }, tie.sent
       return "again"
    end
-   pass.tie = nil
+   pass.tie, pass.is_in_backlog = nil, is_backlog(s, pass, items)
    return "take"
 end
 
@@ -239,15 +259,25 @@ end
 ---@return string key "" if the record has none
 local function key_of(item) return item.id:sub(1, -#item.salt - 2) end
 
+--- A pass that was resumed no longer knows where records were, so one more pass must confirm it.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@return boolean
+local function needs_confirming(s, pass)
+   return pass.pages > 1 and not s.met.pages and pass.has_followed and not s.api.was_shifted
+end
+
 --- A record that moves while links are followed may shift another one to a page that was read.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
 local function notice_moves(s, pass, items)
    if not pass.is_whole or s.cursor.ceiling or not s.api.has_links then return end
+   pass.has_followed = pass.has_followed or pass.request.page ~= nil
+   if needs_confirming(s, pass) then pass.is_shifted = true end
    for _, item in ipairs(items) do
       local key = key_of(item)
-      if key ~= "" and pass.request.page and (s.met[key] or item.rank) ~= item.rank then
+      if key ~= "" and pass.has_followed and (s.met[key] or item.rank) ~= item.rank then
          pass.is_shifted = true
       end
       s.met[key] = item.rank
@@ -282,19 +312,30 @@ function M.value_after(s, values, sent)
    return value ~= sent and value or nil
 end
 
---- Go on after a page that has only one value.
+--- Whether a page has several records, and all have the same value.
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function has_one_value(items)
+   for _, item in ipairs(items) do
+      if item.rank ~= items[1].rank then return false end
+   end
+   return items[2] ~= nil
+end
+
+--- Go on after the last value of a page.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
----@param last tidemill.CursorItem
+---@param items tidemill.CursorItem[]
 ---@return string? value
-local function value_after_tie(s, pass, page, last)
+local function value_after_tie(s, pass, page, items)
+   local last = items[#items]
    local value, is_upper = last.place, s.api.bound == "upper"
    local sent = pass.sent and scale.rank(pass.sent)
    if sent and last.rank ~= sent and (last.rank > sent) == is_upper then return nil end
    local is_full = s:may_be_full(page)
    if last.rank == sent then value = is_full and scale.step(value, is_upper and -1 or 1) or nil end
-   if is_full and #page.records > 1 then pass.tie = { sent = pass.sent, value = last.place } end
+   if is_full and has_one_value(items) then pass.tie = { sent = pass.sent, value = last.place } end
    return value
 end
 
@@ -305,6 +346,16 @@ local function name_of(item)
    return key_of(item) ~= "" and digest.of(key_of(item)) or item.version
 end
 
+--- Whether a page says that it is full, or has a usual limit.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@return boolean
+local function is_at_limit(s, page)
+   local size = #page.records
+   return page.has_more or size == answers.asked_size(s.o.url)
+      or size >= USUAL_SIZE_MIN and size % USUAL_SIZE_STEP == 0
+end
+
 --- Remember a page that may be full. If its size is not a usual limit, only a new record can tell:
 --- it makes the page longer, or pushes the last record out.
 ---@param s tidemill.PolledApi
@@ -312,8 +363,7 @@ end
 ---@param items tidemill.CursorItem[]
 local function note_cut(s, page, items)
    local size, api = #items, s.api
-   if page.has_more or size == answers.asked_size(s.o.url)
-      or size >= USUAL_SIZE_MIN and size % USUAL_SIZE_STEP == 0 then
+   if is_at_limit(s, page) then
       api.was_cut = true
    elseif size > (api.first_page and api.first_page.size or 0) then
       api.first_page = { size = size, last = name_of(items[size]) }
@@ -335,12 +385,14 @@ local function check_first_page(api, pass, items)
 end
 
 --- A list with the newest first, whose parameter selects newer records, needs links to be read.
+--- A pass that looks for late records must also reach those that are known.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
 local function check_reach(s, pass, page, items)
-   if not pass.has_met_known and s:may_be_cut(page) then note_cut(s, page, items) end
+   local may_miss = not pass.has_met_known or pass.is_due and is_at_limit(s, page)
+   if may_miss and s:may_be_cut(page) then note_cut(s, page, items) end
    local was_cut = s.api.was_cut and not s.api.has_links
    s.api.was_cut = nil
    if not was_cut then return end
@@ -350,13 +402,15 @@ local function check_reach(s, pass, page, items)
 end
 
 --- Whether to prefer the parameter to a link. A link may be an offset, which skips a record when
---- another one moves; the parameter skips records if they are not in order. So passes differ.
+--- another one moves; the parameter skips records if they are not in order. So links are for the
+--- pass that checks what was read.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@return boolean
 local function prefers_value(s, pass)
    return s.o.parameter ~= nil and s.api.order == "rising" and s.api.rises >= RISES_TO_TRUST
-      and not s.api.has_strays and (not pass.is_due or s.api.was_shifted == true)
+      and not s.api.has_strays
+      and (not pass.is_due or pass.is_in_backlog or s.api.was_shifted == true)
 end
 
 --- Go on by the parameter.
@@ -370,7 +424,7 @@ local function next_by_value(s, pass, page, items)
    if api.order == "falling" and api.bound == "lower" then
       return check_reach(s, pass, page, items)
    end
-   local value = value_for_rest(s, pass, items) or value_after_tie(s, pass, page, last)
+   local value = value_for_rest(s, pass, items) or value_after_tie(s, pass, page, items)
    if value and api.order == "rising" and c.ceiling and c.ceiling.rank < last.rank then
       c:raise(c.ceiling)
    end

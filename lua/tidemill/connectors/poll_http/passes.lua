@@ -10,6 +10,7 @@ local mill = require("tidemill.connectors.lua.shipped").mill
 local rests = require "tidemill.connectors.poll_http.rests"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local scale = require "tidemill.connectors.poll_http.scale"
+local set_of = require("tidemill.values.collections").set_of
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
@@ -22,9 +23,11 @@ local M = {}
 ---@field is_thorough boolean? it begins at the floor, and takes no short page for the last
 ---@field is_due boolean? it will settle records
 ---@field is_sweep boolean? it reads the whole list (sweeps.lua)
----@field is_patient boolean? it begins a backlog again, `overlap` after the first attempt
+---@field backlog_ms number? it begins a backlog again, `overlap` after the attempt of that time
 ---@field is_confirmed boolean? it reads the data of the position (reunion.lua)
 ---@field is_heard boolean? a hearing has decided that (hearing.lua)
+---@field head tidemill.Witness[]? of its first pages, if the newest come first (reunion.lua)
+---@field is_numbered boolean? it has asked for a page by its number or offset
 ---@field pages integer
 ---@field [string] any
 
@@ -62,6 +65,7 @@ local GIVE_MS = 1000
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
 local WITNESSES_MS = 60000 -- how often a position is stored only for its witnesses
+local PLACE_NAMES = set_of "page pagenumber pageoffset offset skip start startat startindex"
 local BACKLOG = "more records are new than the position can remember, so it waits for overlap"
 
 -- --- the position ---
@@ -246,7 +250,7 @@ function Polled:begin(is_thorough, is_sweep)
       request = {}, is_whole = false, began_ms = now, pages = 0, empty = 0, small = 0,
       is_due = is_due, is_first = not c.entries[1] and not c.floor,
       is_thorough = is_thorough or is_due or self.must_look_back, is_sweep = is_sweep,
-      is_confirmed = last.is_confirmed, is_heard = last.is_heard, is_patient = last.is_patient,
+      is_confirmed = last.is_confirmed, is_heard = last.is_heard, backlog_ms = last.backlog_ms,
       has_met_new = last.has_met_new,
    }
    self.met, self.must_look_back = {}, false
@@ -260,6 +264,14 @@ function Polled:trust()
    self.pass.is_confirmed, self.pass.is_heard, self.given_text = true, true, nil
 end
 
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] of the page that the pass would take
+---@return boolean
+local function can_begin_again(s, items)
+   if s.api.order == "rising" then return true end
+   return (s.cursor.entries[1] or items[1].place) ~= nil and not s.cursor.ceiling
+end
+
 --- A record may yet appear among those of a backlog that the position must forget. `overlap` after
 --- the pass began, all that were on their way then have appeared. So the pass begins again then.
 ---@package
@@ -267,14 +279,12 @@ end
 ---@return boolean is_postponed
 function Polled:postpone(items)
    local pass, c = assert(self.pass), self.cursor
-   if self.has_caught_up or pass.is_patient or c.overlap == 0 or not items[1] then return false end
-   local can_begin_again = (c.entries[1] or items[1].place) and not c.ceiling
-      or self.api.order == "rising"
-   if not can_begin_again or not c:would_overflow(items) then return false end
+   if self.has_caught_up or pass.backlog_ms or c.overlap == 0 or not items[1] then return false end
+   if not (can_begin_again(self, items) and c:would_overflow(items)) then return false end
    if self:is_by_value() and by_value.is_old(self, items, pass.began_ms) then return false end
-   c:finish()
+   if self.api.order == "rising" then c:finish() else c:abandon() end -- older ones may be unread
    self:begin(true, pass.is_sweep)
-   self.pass.is_patient, self.pass.is_first = true, pass.is_first
+   self.pass.backlog_ms, self.pass.is_first = pass.began_ms, pass.is_first
    self.pass.began_ms = math.max(self.pass.began_ms, pass.began_ms + c.overlap)
    return true
 end
@@ -413,6 +423,19 @@ function Polled:fetch()
    if verdict == "take" and not self:postpone(items) then return page, items end
 end
 
+--- Whether a page is named by its place in the list, which changes when a record is deleted.
+---@param o table
+---@param request tidemill.PageRequest
+---@return true?
+local function is_numbered(o, request)
+   local page = request.page or ""
+   local query = page:find("^%d+$") and ("?%s=%s"):format(o.next_parameter or o.parameter, page)
+   for name in ((query or page) .. "&"):lower():gmatch("([^?&=]+)=%d+%f[&]") do
+      if PLACE_NAMES[name:gsub("%%5[bd]", ""):gsub("%%24", ""):gsub("%A", "")] then return true end
+   end
+   return nil
+end
+
 --- Read one page.
 ---@package
 function Polled:step()
@@ -430,11 +453,28 @@ function Polled:step()
    self:check_circle(request)
    request = rests.choose(self, request, page, news)
    if request then
-      pass.request = request
+      pass.request, pass.is_numbered = request, pass.is_numbered or is_numbered(self.o, request)
       return
    end
    if not page.next and items[1] then self.api.has_end = self.api.has_links end
    self:finish()
+end
+
+--- A pass has had to forget records that were not settled.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+local function warn_of_forgetting(s, pass)
+   local c = s.cursor
+   if pass.is_numbered then
+      s.net.warn("shifted_pages", "it has read more numbered pages than it can check again, so "
+         .. "each record that was deleted meanwhile may have hidden another; page by a cursor")
+   end
+   if c.overlap == 0 then return end
+   local forgotten_ms = s.o.cursor and c.floor and scale.time(c.floor.place or "")
+   if s.has_caught_up or forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms) then
+      s.net.warn("short_overlaps", "more records have come within overlap than the position can "
+         .. "remember, so one that appears late among the first of them is missed")
+   end
 end
 
 ---@package
@@ -445,12 +485,7 @@ function Polled:finish()
    reunion.keep(self, pass)
    self:way().finish(self, pass)
    self.pass, self.is_adopting = nil, false
-   if c:finish() or c.overlap == 0 then return end
-   local forgotten_ms = self.o.cursor and c.floor and scale.time(c.floor.place or "")
-   if self.has_caught_up or forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms) then
-      self.net.warn("short_overlaps", "more records have come within overlap than the position can "
-         .. "remember, so one that appears late among the first of them is missed")
-   end
+   if not c:finish() then warn_of_forgetting(self, pass) end
 end
 
 --- Read pages to the end of a pass. What was read before a failure is kept.

@@ -129,14 +129,26 @@ function M.count_steps(ranks)
    return rises, falls
 end
 
+--- The fields of a record. As in JSON:API, they may be in its member `attributes`.
+---@param text string
+---@return table<string, string> texts by the names
+local function fields_of(text)
+   local fields = json_text.members(text)
+   for name, json in pairs(json_text.members(fields.attributes or "")) do
+      fields[name] = fields[name] or json
+   end
+   return fields
+end
+
 ---@param texts string[]
+---@param key string?
 ---@return table<string, string[]> ranks of the ids and times in the records, by field
-local function rank_columns(texts)
+local function rank_columns(texts, key)
    local columns = {}
    for _, text in ipairs(texts) do
-      for name, json in pairs(json_text.members(text)) do
+      for name, json in pairs(fields_of(text)) do
          local value = json_text.plain(json)
-         if value and (M.is_id(name) or M.time(value)) then
+         if value and (name == key or M.is_id(name) or M.time(value)) then
             columns[name] = columns[name] or {}
             table.insert(columns[name], M.rank(value))
          end
@@ -147,9 +159,10 @@ end
 
 --- The order of a page, by the ids and times in its records that go only one way.
 ---@param texts string[]
+---@param key string? a field that counts as an id
 ---@return "rising"|"falling"|nil order nil if they disagree, or if it may be chance
-function M.guess_order(texts)
-   local columns, orders = rank_columns(texts), {}
+function M.guess_order(texts, key)
+   local columns, orders = rank_columns(texts, key), {}
    for name, ranks in pairs(columns) do
       local rises, falls = M.count_steps(ranks)
       local needed = (M.is_id(name) or digest.is_of_creation(name)) and 1 or 3

@@ -21,14 +21,19 @@ local POLLS_PER_CENSUS_PAGE = 8
 local PAGES_AT_START_MAX = 20 -- of a list by time
 local ENTRIES_TO_CLEAN = 1000
 
-local ADVICE = "set key, and ask for an order by time in the url"
+---@param s tidemill.PolledApi
+---@return string
+local function advice(s)
+   return (s.api.is_nameless and "set key, and " or "") .. "ask for an order by time in the url"
+end
 
 --- Whether the position remembers each record of the list. A sweep would take a changed record
---- without a name for a new one, so a list of such records is only counted.
+--- without a name for a new one, so a list of such records is not swept if it is in order of time.
 ---@param s tidemill.PolledApi
 ---@return boolean
 function M.keeps_all(s)
-   return not (s.cursor.floor or s.cursor.ceiling or s:is_feed() or s.api.is_nameless)
+   local c, api = s.cursor, s.api
+   return not (c.floor or c.ceiling or s:is_feed() or api.is_nameless and api.is_by_time)
 end
 
 ---@param s tidemill.PolledApi
@@ -80,10 +85,10 @@ local function check_room(s)
    local has_pages = api.has_links or s.o.parameter
    if api.is_unordered then
       s:doubt("unordered_pages", "records appear among older ones, and the list is now too long to "
-         .. "remember, so such records are missed; " .. ADVICE)
+         .. "remember, so such records are missed; " .. advice(s))
    elseif has_pages and api.is_by_time == false and not s.has_checked_room then
       s:doubt("unordered_pages", "the list shows no order by time, and is not remembered whole, "
-         .. "so a record that appears among older ones is missed; " .. ADVICE)
+         .. "so a record that appears among older ones is missed; " .. advice(s))
    end
    api.is_unordered, s.has_checked_room = nil, true
 end
@@ -99,7 +104,8 @@ local function judge_census(s, census)
    local api, surplus = s.api, census.count - census.forgotten
    if api.is_counted and surplus > 0 then
       s:doubt("missed_records", ("records have appeared on earlier pages, and are not read: at "
-         .. "least %d. To read them, use --reread poll_http; %s"):format(surplus, ADVICE), surplus)
+         .. "least %d. To read them, use --reread poll_http; %s"):format(surplus, advice(s)),
+         surplus)
    end
    api.given, api.is_counted = api.given + surplus, true
 end
