@@ -480,7 +480,7 @@ function Cursor:finish()
    local ceiling, is_whole = self.ceiling, self.ceiling == nil
    self.ceiling = nil
    self:raise(ceiling)
-   for _, entry in ipairs(self.entries) do entry.is_met = false end
+   self:abandon()
    local entries = #self.entries > M.ENTRIES_BETWEEN_PASSES and self:sorted() or NONE
    for i = #entries - M.ENTRIES_BETWEEN_PASSES, 1, -1 do
       if entries[i].place ~= nil then

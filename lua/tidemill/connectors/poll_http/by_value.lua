@@ -235,7 +235,7 @@ function M.check(s, pass, page, items)
       pass.tie, pass.request, pass.sent = nil, { value = tie.sent }, tie.sent
       return "again"
    end
-   pass.tie, pass.is_in_backlog = nil, is_backlog(s, pass, items)
+   pass.tie, pass.is_in_backlog = nil, pass.is_due and is_backlog(s, pass, items)
    return "take"
 end
 

@@ -328,19 +328,7 @@ local function is_adopted_change(s, t)
    return next(t.differing) ~= nil
 end
 
---- Whether a witness differs in a field that has not changed before. Then the others are worth a
---- search through the whole list.
----@param s tidemill.PolledApi
----@param search tidemill.WitnessSearch
----@return boolean
-local function has_new_change(s, search)
-   for i, item in pairs(search.is_cut and search.found or {}) do
-      local finding = witnesses.compare(s.witnesses[i], item.text, s.api.fickle or {})
-      if finding == "changed" or finding == "other" then return true end
-   end
-   return false
-end
-
+--- If one witness has changed, the others are worth a search through the whole list.
 ---@param s tidemill.PolledApi
 ---@param hearing tidemill.Hearing
 ---@param is_same_server boolean
@@ -352,7 +340,8 @@ local function search_first(s, hearing, is_same_server)
    local pages_max = reads_all and ALL_PAGES_MAX or PAGES_MAX
    hearing.first = hearing.first or new_search(s)
    local texts = run_search(s, hearing.first, pages_max)
-   if reads_all or not (is_same_server and has_new_change(s, hearing.first)) then
+   local can_find_more = is_same_server and hearing.first.is_cut and not reads_all
+   if not (can_find_more and reunion.has_new_change(s, hearing.first.found)) then
       return texts, pages_max
    end
    hearing.first, hearing.reads_all = nil, true

@@ -1,6 +1,7 @@
 --- Reads an API in passes (connectors/lua/cursor.lua). by_value.lua and by_page.lua say where a
 --- pass begins and how it goes on. This file has what they share: the loop, and the position.
 local answers = require "tidemill.connectors.poll_http.answers"
+local backlogs = require "tidemill.connectors.poll_http.backlogs"
 local by_page = require "tidemill.connectors.poll_http.by_page"
 local by_value = require "tidemill.connectors.poll_http.by_value"
 local cursor = require "tidemill.connectors.lua.cursor"
@@ -48,13 +49,13 @@ local M = {}
 ---@field must_look_back boolean? the next pass is thorough
 ---@field needs_hearing boolean? the server may have other data; this object must not go on
 ---@field may_miss_known boolean? a pass without new records needs no hearing
+---@field has_caught_up boolean? since the start
 ---@field package new string[] records that are not given yet
 ---@field package new_bytes integer
 ---@field package given_ms number
 ---@field package given_text string? what the position said of the API and the floor
 ---@field package given_witnesses string
 ---@field package has_advanced boolean? since the last position
----@field package has_caught_up boolean?
 ---@field package doubted_ms number?
 local Polled = {}
 Polled.__index = Polled
@@ -66,7 +67,6 @@ local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
 local WITNESSES_MS = 60000 -- how often a position is stored only for its witnesses
 local PLACE_NAMES = set_of "page pagenumber pageoffset offset skip start startat startindex"
-local BACKLOG = "more records are new than the position can remember, so it waits for overlap"
 
 -- --- the position ---
 
@@ -237,6 +237,10 @@ end
 ---@return boolean
 function Polled:is_by_value() return self.o.cursor ~= nil and not self.api.is_opaque end
 
+--- Whether the next page is asked for by the last record's id, if that has no order.
+---@return boolean
+function Polled:goes_by_id() return self.o.cursor ~= nil and self.o.parameter ~= nil end
+
 ---@return table way
 function Polled:way() return self:is_by_value() and by_value or by_page end
 
@@ -262,45 +266,6 @@ end
 function Polled:trust()
    if not self.pass then self:begin(true) end
    self.pass.is_confirmed, self.pass.is_heard, self.given_text = true, true, nil
-end
-
----@param s tidemill.PolledApi
----@param items tidemill.CursorItem[] of the page that the pass would take
----@return boolean
-local function can_begin_again(s, items)
-   if s.api.order == "rising" then return true end
-   return (s.cursor.entries[1] or items[1].place) ~= nil and not s.cursor.ceiling
-end
-
---- A record may yet appear among those of a backlog that the position must forget. `overlap` after
---- the pass began, all that were on their way then have appeared. So the pass begins again then.
----@package
----@param items tidemill.CursorItem[] matched
----@return boolean is_postponed
-function Polled:postpone(items)
-   local pass, c = assert(self.pass), self.cursor
-   if self.has_caught_up or pass.backlog_ms or c.overlap == 0 or not items[1] then return false end
-   if not (can_begin_again(self, items) and c:would_overflow(items)) then return false end
-   if self:is_by_value() and by_value.is_old(self, items, pass.began_ms) then return false end
-   if self.api.order == "rising" then c:finish() else c:abandon() end -- older ones may be unread
-   self:begin(true, pass.is_sweep)
-   self.pass.backlog_ms, self.pass.is_first = pass.began_ms, pass.is_first
-   self.pass.began_ms = math.max(self.pass.began_ms, pass.began_ms + c.overlap)
-   return true
-end
-
---- Wait for the beginning of a pass that was postponed.
----@package
----@param give function
-function Polled:await(give)
-   local pass, net = assert(self.pass), self.net
-   local ms = math.min(pass.began_ms - net.now(), self.cursor.overlap)
-   if ms <= 0 or pass.pages > 0 then return end
-   self:store(give, true)
-   net.notice(BACKLOG)
-   net.pause(ms)
-   net.notice(nil)
-   pass.began_ms = net.now()
 end
 
 --- The values have turned out to be names, not numbers.
@@ -420,7 +385,7 @@ function Polled:fetch()
    local verdict = way.check(self, pass, page, items)
    if verdict == "opaque" then self:make_opaque() end
    if verdict == "anew" then self:begin(true) end
-   if verdict == "take" and not self:postpone(items) then return page, items end
+   if verdict == "take" and not backlogs.postpone(self, items) then return page, items end
 end
 
 --- Whether a page is named by its place in the list, which changes when a record is deleted.
@@ -460,23 +425,6 @@ function Polled:step()
    self:finish()
 end
 
---- A pass has had to forget records that were not settled.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
-local function warn_of_forgetting(s, pass)
-   local c = s.cursor
-   if pass.is_numbered then
-      s.net.warn("shifted_pages", "it has read more numbered pages than it can check again, so "
-         .. "each record that was deleted meanwhile may have hidden another; page by a cursor")
-   end
-   if c.overlap == 0 then return end
-   local forgotten_ms = s.o.cursor and c.floor and scale.time(c.floor.place or "")
-   if s.has_caught_up or forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms) then
-      s.net.warn("short_overlaps", "more records have come within overlap than the position can "
-         .. "remember, so one that appears late among the first of them is missed")
-   end
-end
-
 ---@package
 function Polled:finish()
    local pass, c = assert(self.pass), self.cursor
@@ -485,7 +433,7 @@ function Polled:finish()
    reunion.keep(self, pass)
    self:way().finish(self, pass)
    self.pass, self.is_adopting = nil, false
-   if not c:finish() then warn_of_forgetting(self, pass) end
+   if not c:finish() then backlogs.warn_of_forgetting(self, pass) end
 end
 
 --- Read pages to the end of a pass. What was read before a failure is kept.
@@ -493,7 +441,7 @@ end
 ---@param give function
 function Polled:run(give)
    while self.pass and not self.needs_hearing do
-      self:await(give)
+      backlogs.await(self, give)
       local ok, failure = pcall(self.step, self)
       if self.pass and self.has_advanced then self.net.pause(0) end
       self:store(give, not ok or not self.pass)

@@ -97,8 +97,19 @@ function M.begin(s, pass)
    end
 end
 
---- Compare a page with what the position remembers. A witness may differ only in fields that a
---- hearing has seen change.
+--- Whether a witness differs in a field that no hearing has seen change.
+---@param s tidemill.PolledApi
+---@param found table<integer, tidemill.CursorItem> as from M.find
+---@return boolean
+function M.has_new_change(s, found)
+   for i, item in pairs(found) do
+      local finding = witnesses.compare(s.witnesses[i], item.text, s.api.fickle or NONE)
+      if finding == "changed" or finding == "other" then return true end
+   end
+   return false
+end
+
+--- Compare a page with what the position remembers.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[] matched
@@ -107,11 +118,8 @@ function M.see(s, pass, items)
    if pass.is_heard or not M.can_skip(s) then return false end
    local found = {}
    M.find(s, items, found, {})
-   for i, item in pairs(found) do
-      local finding = witnesses.compare(s.witnesses[i], item.text, s.api.fickle or NONE)
-      if finding == "changed" or finding == "other" then return true end
-      pass.is_confirmed = true
-   end
+   if M.has_new_change(s, found) then return true end
+   pass.is_confirmed = pass.is_confirmed or next(found) ~= nil
    for _, item in ipairs(items) do
       local entry = item.entry -- one that this pass has met may be of the other data itself
       if entry and not entry.is_met and entry.version == item.version then

@@ -1,0 +1,67 @@
+--- A *backlog* is more new records than the position can remember. Its pass forgets records that
+--- are not settled, so no later pass can check them. Instead it waits until late records have
+--- appeared, and checks each page as it goes (seams.lua).
+local by_value = require "tidemill.connectors.poll_http.by_value"
+local scale = require "tidemill.connectors.poll_http.scale"
+
+local M = {}
+
+local BACKLOG = "more records are new than the position can remember, so it waits for overlap"
+
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] of the page that the pass would take
+---@return boolean
+local function can_begin_again(s, items)
+   if s.api.order == "rising" then return true end
+   return (s.cursor.entries[1] or items[1].place) ~= nil and not s.cursor.ceiling
+end
+
+--- A record may yet appear among those of a backlog that the position must forget. `overlap` after
+--- the pass began, all that were on their way then have appeared. So the pass begins again then.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] matched
+---@return boolean is_postponed
+function M.postpone(s, items)
+   local pass, c = assert(s.pass), s.cursor
+   if s.has_caught_up or pass.backlog_ms or c.overlap == 0 or not items[1] then return false end
+   if not (can_begin_again(s, items) and c:would_overflow(items)) then return false end
+   if s:is_by_value() and by_value.is_old(s, items, pass.began_ms) then return false end
+   if s.api.order == "rising" then c:finish() else c:abandon() end -- older ones may be unread
+   s:begin(true, pass.is_sweep)
+   s.pass.backlog_ms, s.pass.is_first = pass.began_ms, pass.is_first
+   s.pass.began_ms = math.max(s.pass.began_ms, pass.began_ms + c.overlap)
+   return true
+end
+
+--- Wait for the beginning of a pass that was postponed.
+---@param s tidemill.PolledApi
+---@param give function
+function M.await(s, give)
+   local pass, net = assert(s.pass), s.net
+   local ms = math.min(pass.began_ms - net.now(), s.cursor.overlap)
+   if ms <= 0 or pass.pages > 0 then return end
+   s:store(give, true)
+   net.notice(BACKLOG)
+   net.pause(ms)
+   net.notice(nil)
+   pass.began_ms = net.now()
+end
+
+--- A pass has had to forget records that were not settled.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+function M.warn_of_forgetting(s, pass)
+   local c = s.cursor
+   if pass.is_numbered then
+      s.net.warn("shifted_pages", "it has read more numbered pages than it can check again, so "
+         .. "each record that was deleted meanwhile may have hidden another; page by a cursor")
+   end
+   if c.overlap == 0 then return end
+   local forgotten_ms = s.o.cursor and c.floor and scale.time(c.floor.place or "")
+   if s.has_caught_up or forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms) then
+      s.net.warn("short_overlaps", "more records have come within overlap than the position can "
+         .. "remember, so one that appears late among the first of them is missed")
+   end
+end
+
+return M

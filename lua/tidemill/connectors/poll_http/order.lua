@@ -1,0 +1,160 @@
+--- Finds out whether the oldest or the newest records come first, in a list whose places are opaque
+--- (by_page.lua). Ids and times may show that. Else it is where the list grows.
+local answers = require "tidemill.connectors.poll_http.answers"
+local scale = require "tidemill.connectors.poll_http.scale"
+
+local M = {}
+
+local HEAD_RECORDS_MAX = 20
+local RECORDS_TO_TRUST = 5 -- fewer may be in an order by chance
+local RECORDS_TO_TRUST_ANYWHERE = 20 -- a list has many pages, so one may be in an order by chance
+local HEAD_PAGES_MAX = 100
+
+--- The newest records come first. If the head was forgotten, passes stop at its old records.
+---@param s tidemill.PolledApi
+---@param is_sure boolean else a late record at the head may have misled us
+local function turn(s, is_sure)
+   local c, api = s.cursor, s.api
+   local has_forgotten = c.floor or c.ceiling
+   c:finish()
+   c:unrank()
+   if has_forgotten then
+      api.census, api.is_counted = nil, nil
+      c:filter(function() return false end)
+      for _, known in ipairs(api.head) do
+         c:add { rank = "!", ms = 0, digest = known[1], version = known[2] }
+      end
+   end
+   for _, entry in ipairs(c.entries) do entry.place = "" end
+   api.order, api.is_sure = "falling", is_sure
+   api.head, api.tip, api.swept_rank = nil, nil, nil
+end
+
+--- How far the records that were first have moved down.
+---@param head string[][]
+---@param items tidemill.CursorItem[]
+---@return integer? distance nil if none of them is on the page
+local function find_shift(head, items)
+   for i, item in ipairs(items) do
+      for j, known in ipairs(head) do
+         if item.version == known[2] or item.id and item.digest == known[1] then return i - j end
+      end
+   end
+   return nil
+end
+
+--- Read a page without taking its records. Empty ones are passed.
+---@param s tidemill.PolledApi
+---@param request tidemill.PageRequest
+---@return tidemill.PageAnswer
+---@return tidemill.CursorItem[]
+local function look(s, request)
+   local page = answers.find(s.o, s.net, request)
+   local items = s:way().items(s, page, request)
+   s.cursor:match(items)
+   return page, items
+end
+
+--- Whether records have come in front of those that were first.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer the head
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function has_grown_in_front(s, page, items)
+   if not s.api.head then return false end
+   for number = 1, HEAD_PAGES_MAX do
+      local shift = find_shift(s.api.head, items)
+      if shift then return number > 1 or shift > 0 end
+      local request = page.next or s:goes_by_id() and items[1] and { value = items[#items].place }
+      if not request or s.api.order == "rising" then break end
+      page, items = look(s, request)
+   end
+   return false
+end
+
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+local function keep_head(s, items)
+   local head = {}
+   for i = 1, math.min(#items, HEAD_RECORDS_MAX) do
+      head[i] = { items[i].digest, items[i].version }
+   end
+   s.api.head = head
+end
+
+--- The order that the ids or times of a page show. A few falling records do not outweigh a rising
+--- order: an old record that was changed may have moved behind newer ones.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@return "rising"|"falling"|nil
+local function guess_order(s, page)
+   local guess = scale.guess_order(page.records, s.o.key)
+   local is_turn = s.api.order == "rising" and guess == "falling"
+   if is_turn and #page.records < RECORDS_TO_TRUST then return nil end
+   return guess
+end
+
+--- Learn the order from the first page.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[]
+---@return boolean has_turned
+local function check_head(s, page, items)
+   if not items[1] then return false end
+   local api, guess = s.api, guess_order(s, page)
+   local is_adopted = s.cursor.floor and not api.head
+   local falls = guess == "falling"
+   if not guess then falls = has_grown_in_front(s, page, items) end
+   if not (falls and api.head) then keep_head(s, items) end
+   api.order = api.order or guess
+   if not api.has_shown_time then api.is_by_time = guess ~= nil end
+   api.is_nameless = items[1].id == nil
+   if not falls then return false end
+   if is_adopted then
+      s:doubt("missed_pages", "the newest records come first, and an earlier release waited at the "
+         .. "wrong end; those that came meanwhile are read only with --reread poll_http")
+   end
+   turn(s, guess ~= nil and #items >= RECORDS_TO_TRUST)
+   return true
+end
+
+--- The first page may show no order because it was short, or has records of one time.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+local function look_for_time(s, page)
+   if s.api.is_by_time ~= false or #page.records < RECORDS_TO_TRUST_ANYWHERE then return end
+   if scale.guess_order(page.records, s.o.key) == (s.api.order or "rising") then
+      s.api.is_by_time, s.api.has_shown_time = true, true
+   end
+end
+
+--- Whether the order is open, and a page has a new record after all known ones.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function has_grown_behind(s, pass, items)
+   return not s.api.order and not pass.is_first and items[1] ~= nil and not items[#items].entry
+end
+
+--- Learn from a page, before its records are taken.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[]
+---@return "take"|"anew" verdict "anew": begin another pass
+function M.check(s, pass, page, items)
+   look_for_time(s, page)
+   if s.api.order == "falling" then return "take" end
+   local is_news, had_head = has_grown_behind(s, pass, items), s.api.head ~= nil
+   if pass.is_at_head then
+      if check_head(s, page, items) then return "anew" end
+   elseif pass.must_check_head or is_news then
+      if check_head(s, look(s, {})) then return "anew" end
+   end
+   pass.must_check_head, pass.is_at_head = false, pass.is_at_head and not items[1]
+   if is_news and had_head then s.api.order = "rising" end
+   return "take"
+end
+
+return M
