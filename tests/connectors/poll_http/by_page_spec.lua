@@ -1,18 +1,7 @@
 -- Goal: pages without a cursor lose nothing at their edges. Method: played APIs.
 local simulation = require "tests.connectors.poll_http.simulation"
 
---- Pages whose links hold until `list.era` changes.
-local function run_of(list, size)
-   size = size or 2
-   return simulation.new(simulation.played_api({}, function(path)
-      local at, era = path:match("at=(%d+)&era=(%d+)")
-      if era and tonumber(era) ~= (list.era or 0) then return nil end
-      at = tonumber(at or 0)
-      return "[" .. table.concat(list, ",", at + 1, math.min(at + size, #list)) .. "]",
-         { link = list[at + size + 1]
-            and ("<?at=%d&era=%d>; rel=next"):format(at + size, list.era or 0) }
-   end))
-end
+local function run_of(list, size) return simulation.run_of_list({}, list, size or 2) end
 
 local function numbered(count)
    local list = {}

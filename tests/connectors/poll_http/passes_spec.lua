@@ -2,18 +2,10 @@
 -- simulated clock. POLL_SEEDS=1-1000 chooses the seeds; with one seed, it prints the requests.
 local simulation = require "tests.connectors.poll_http.simulation"
 
-local HARD_SEEDS = "664 826 997 1355 1670 1825 2581 2743 5024 5850 5920 6419"
+local HARD_SEEDS = "664 826 997 1355 1670 1825 2581 2743 4822 5024 5850 5920 6419"
 
 it("each record comes once", function()
-   local seeds, failures = os.getenv("POLL_SEEDS") or "1-20 " .. HARD_SEEDS, {}
-   for first, last in seeds:gmatch("(%d+)%-?(%d*)") do
-      for seed = tonumber(first), tonumber(last) or tonumber(first) do
-         local wrong, run = simulation.run(seed)
-         failures[#failures + 1] = wrong
-         if tonumber(seeds) then print(table.concat(run.story, "\n")) end
-      end
-   end
-   assert(not failures[1], table.concat(failures, "\n"))
+   simulation.check_seeds(os.getenv("POLL_SEEDS") or "1-20 " .. HARD_SEEDS, simulation.run)
 end)
 
 if os.getenv("POLL_SEEDS") then return end

@@ -189,7 +189,6 @@ function M.run_backlog(seed)
    local roll = mock_api.dice(seed + 2e6)
    local api = mock_api.new(seed, { count = ({ 2, 400, 1500, 2500 })[roll(4)], size = 100 * roll(3),
       is_by_name = false, has_backdated = false, has_late = false, has_backlog = true })
-   api.has_deletions = api.has_deletions and not api.by_offset -- no token tells that it is one
    local run, kills, count = M.new(api), roll(2) == 1, 1500 + roll(3000)
    local ok, wrong = pcall(function()
       run:live(api.now + 20000 * roll(3))
@@ -232,6 +231,37 @@ function M.played_api(options, answer)
       return body and 200 or 400, headers or {}, body or ""
    end
    return api
+end
+
+--- A run on a list whose links are offsets. They hold until `list.era` changes.
+--- `list.is_reversed` lists the last record first. `list.on_request(at)` runs before each answer.
+function M.run_of_list(options, list, size)
+   return M.new(M.played_api(options, function(path)
+      local at, era = path:match("at=(%d+)&era=(%d+)")
+      at = tonumber(at or 0)
+      if list.on_request then list.on_request(at) end
+      if era and tonumber(era) ~= (list.era or 0) then return nil end
+      local texts = {}
+      for i = at + 1, math.min(at + size, #list) do
+         texts[#texts + 1] = list[list.is_reversed and #list + 1 - i or i]
+      end
+      return "[" .. table.concat(texts, ",") .. "]", { link = list[at + size + 1]
+         and ("<?at=%d&era=%d>; rel=next"):format(at + size, list.era or 0) }
+   end))
+end
+
+--- @param seeds such as "1-20 664". With one seed, the requests are printed.
+--- @param run_seed M.run or M.run_backlog
+function M.check_seeds(seeds, run_seed)
+   local failures = {}
+   for first, last in seeds:gmatch("(%d+)%-?(%d*)") do
+      for seed = tonumber(first), tonumber(last) or tonumber(first) do
+         local wrong, run = run_seed(seed)
+         failures[#failures + 1] = wrong
+         if tonumber(seeds) then print(table.concat(run.story, "\n")) end
+      end
+   end
+   assert(not failures[1], table.concat(failures, "\n"))
 end
 
 --- Run with --once. @return the new records, as one text

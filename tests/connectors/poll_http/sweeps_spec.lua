@@ -36,11 +36,7 @@ end)
 --- The warnings about a list that grows from one record to 2,300, in pages of 500.
 local function warnings_of(options, text_of, is_falling)
    local list = {}
-   local run = simulation.new(simulation.played_api(options, function(path)
-      local at = tonumber(path:match("at=(%d+)") or 0)
-      return "[" .. table.concat(list, ",", at + 1, math.min(at + 500, #list)) .. "]",
-         { link = list[at + 501] and ("<?at=%d>; rel=next"):format(at + 500) }
-   end))
+   local run = simulation.run_of_list(options, list, 500)
    for _, count in ipairs { 1, 2, 2300 } do
       for n = #list + 1, count do table.insert(list, is_falling and 1 or n, text_of(n)) end
       run:live(run.api.now + 60000)

@@ -15,7 +15,7 @@ local sorted_keys = require("tidemill.values.collections").sorted_keys
 
 local M = {}
 
---- A record of a page. The source sets the fields up to `may_be_twin`.
+--- A record of a page. The source sets the fields up to `is_hidden`.
 ---@class tidemill.CursorItem
 ---@field text string JSON
 ---@field rank string higher is newer
@@ -27,6 +27,7 @@ local M = {}
 ---@field is_plain boolean? each new text is a new version, also in restless fields
 ---@field changed_at string? a time of change that is not in its id
 ---@field may_be_twin boolean? an equal record on an earlier page may be another record
+---@field is_hidden boolean? it had slipped between two pages
 ---@field digest string? of the id
 ---@field version string? a digest
 ---@field entry tidemill.CursorEntry? it is known

@@ -266,10 +266,11 @@ end
 ---@param o table
 ---@param net table
 ---@param request tidemill.PageRequest
+---@param ask function? instead of M.ask
 ---@return tidemill.PageAnswer? page
 ---@return string? refusal
-function M.try(o, net, request)
-   local ok, result = pcall(M.ask, o, net, request)
+function M.try(o, net, request, ask)
+   local ok, result = pcall(ask or M.ask, o, net, request)
    if ok then return result end
    local status = tostring(result):match("HTTP status (%d+)")
    if not STALE[status] or tostring(result):find("cannot get a token") then error(result, 0) end

@@ -16,20 +16,30 @@ local function can_begin_again(s, items)
    return (s.cursor.entries[1] or items[1].place) ~= nil and not s.cursor.ceiling
 end
 
---- A record may yet appear among those of a backlog that the position must forget. `overlap` after
---- the pass began, all that were on their way then have appeared. So the pass begins again then.
+--- Whether a record may yet appear among those of a backlog. `overlap` after the pass began, all
+--- that were on their way then have appeared. A job that has caught up does not wait for that.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function must_wait(s, items)
+   if s.has_caught_up or s.cursor.overlap == 0 then return false end
+   return not (s:is_by_value() and by_value.is_old(s, items, s.pass.began_ms))
+end
+
+--- Begin a pass again before it forgets anything, for late records and those that a link skipped.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] matched
 ---@return boolean is_postponed
 function M.postpone(s, items)
    local pass, c = assert(s.pass), s.cursor
-   if s.has_caught_up or pass.backlog_ms or c.overlap == 0 or not items[1] then return false end
+   if pass.backlog_ms or not items[1] then return false end
    if not (can_begin_again(s, items) and c:would_overflow(items)) then return false end
-   if s:is_by_value() and by_value.is_old(s, items, pass.began_ms) then return false end
+   local waits = must_wait(s, items)
+   if not (waits or pass.is_linked) then return false end
    if s.api.order == "rising" then c:finish() else c:abandon() end -- older ones may be unread
    s:begin(true, pass.is_sweep)
    s.pass.backlog_ms, s.pass.is_first = pass.began_ms, pass.is_first
-   s.pass.began_ms = math.max(s.pass.began_ms, pass.began_ms + c.overlap)
+   if waits then s.pass.began_ms = math.max(s.pass.began_ms, pass.began_ms + c.overlap) end
    return true
 end
 
@@ -52,10 +62,6 @@ end
 ---@param pass tidemill.PagePass
 function M.warn_of_forgetting(s, pass)
    local c = s.cursor
-   if pass.is_numbered then
-      s.net.warn("shifted_pages", "it has read more numbered pages than it can check again, so "
-         .. "each record that was deleted meanwhile may have hidden another; page by a cursor")
-   end
    if c.overlap == 0 then return end
    local forgotten_ms = s.o.cursor and c.floor and scale.time(c.floor.place or "")
    if s.has_caught_up or forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms) then

@@ -50,11 +50,12 @@ local function asks_for_newer(s)
 end
 
 --- How many of the newest records each pass reads again. One alone may be the same in other data,
---- but they must leave most of a page to new records.
+--- but they must leave room on the page for new records.
 ---@param api table
 ---@return integer
 local function count_reread(api)
-   return math.max(math.min(math.floor(api.largest / REREAD_SHARE), witnesses.COUNT), 1)
+   local least = api.largest > 2 and 2 or 1
+   return math.max(math.min(math.floor(api.largest / REREAD_SHARE), witnesses.COUNT), least)
 end
 
 --- The newest records are always asked for again: others may yet get their value.
@@ -250,7 +251,8 @@ function M.forgotten(s, pass, items)
    return function(i)
       local rank = items[i].rank
       if floor and rank <= floor.rank then return true end
-      if not (ceiling and order) or items[i].entry or rank > ceiling.rank then return false end
+      if not (ceiling and order) or rank > ceiling.rank then return false end
+      if items[i].entry or items[i].is_hidden then return false end
       return order == "falling" and rank > pass.last or order == "rising" and rank < pass.last
    end
 end

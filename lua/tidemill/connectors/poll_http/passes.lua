@@ -11,7 +11,7 @@ local mill = require("tidemill.connectors.lua.shipped").mill
 local rests = require "tidemill.connectors.poll_http.rests"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local scale = require "tidemill.connectors.poll_http.scale"
-local set_of = require("tidemill.values.collections").set_of
+local seams = require "tidemill.connectors.poll_http.seams"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
@@ -28,7 +28,9 @@ local M = {}
 ---@field is_confirmed boolean? it reads the data of the position (reunion.lua)
 ---@field is_heard boolean? a hearing has decided that (hearing.lua)
 ---@field head tidemill.Witness[]? of its first pages, if the newest come first (reunion.lua)
----@field is_numbered boolean? it has asked for a page by its number or offset
+---@field is_linked boolean? an answer has named a next page
+---@field trail tidemill.Trail? (seams.lua)
+---@field has_lost_trail boolean?
 ---@field pages integer
 ---@field [string] any
 
@@ -66,7 +68,6 @@ local GIVE_MS = 1000
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
 local WITNESSES_MS = 60000 -- how often a position is stored only for its witnesses
-local PLACE_NAMES = set_of "page pagenumber pageoffset offset skip start startat startindex"
 
 -- --- the position ---
 
@@ -278,28 +279,46 @@ function Polled:make_opaque()
    self:begin(true)
 end
 
+--- Take a pass back to where it could begin.
+---@package
+---@return boolean can_go_back
+function Polled:go_back()
+   local pass, c = assert(self.pass), self.cursor
+   local way, is_rising = self:way(), self.api.order == "rising"
+   if way == by_page and by_page.seek(self, pass) then
+      c:finish()
+      return true
+   end
+   if pass.pages == 0 or c.ceiling and not is_rising and way == by_page then return false end
+   if is_rising then c:finish() end
+   local last = pass.last
+   way.begin(self, pass)
+   pass.tie, pass.trail, pass.last = nil, nil, c.ceiling and last or nil
+   return true
+end
+
 --- The server refuses a token or an id. It may have expired.
 ---@package
 ---@param refusal string
 function Polled:recover(refusal)
-   local pass, c, now = assert(self.pass), self.cursor, self.net.now()
-   local way, is_rising = self:way(), self.api.order == "rising"
+   local pass, now = assert(self.pass), self.net.now()
    if pass.recovered_ms and now - pass.recovered_ms < RETRY_MS then error(refusal, 0) end
-   if way == by_page and by_page.seek(self, pass) then
-      c:finish()
-   elseif pass.pages == 0 or c.ceiling and not is_rising and way == by_page then
+   local has_place = self:is_by_value() and self.o.parameter and self.api.order == "rising"
+   if pass.trail and not has_place then
+      seams.search(self, pass)
+   elseif not self:go_back() then
       error(refusal, 0)
-   else
-      if is_rising then c:finish() end
-      local last = pass.last
-      way.begin(self, pass)
-      pass.tie, pass.last = nil, c.ceiling and last or nil
    end
    pass.recovered_ms = now
 end
 
+--- Go on at a page that the pass may have read before.
+---@param request tidemill.PageRequest
+function Polled:jump(request)
+   self.pass.request, self.met.landmark = request, nil
+end
+
 --- Notice pages that lead in a circle. One page is remembered, for twice as long each time.
----@package
 ---@param request tidemill.PageRequest?
 function Polled:check_circle(request)
    local met, page = self.met, request and (request.page or request.value)
@@ -360,6 +379,18 @@ function Polled:note_links(page)
    if page.advice then self:doubt("missed_pages", page.advice) end
 end
 
+--- Learn from a page.
+---@package
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[] matched
+---@return boolean is_accepted else the pass has changed its course
+function Polled:accepts(page, items)
+   local verdict = self:way().check(self, self.pass, page, items)
+   if verdict == "opaque" then self:make_opaque() end
+   if verdict == "anew" then self:begin(true) end
+   return verdict == "take" and not backlogs.postpone(self, items)
+end
+
 --- Ask for a page, and find out what is known of its records.
 ---@package
 ---@return tidemill.PageAnswer? page nil if the pass has changed its course
@@ -372,6 +403,7 @@ function Polled:fetch()
    self:note_links(page)
    local items = way.items(self, page, pass.request)
    if not items then return self:make_opaque() end
+   if seams.pass_over(self, pass, page, items) then return nil end
    local warning
    items, warning = self.cursor:examine(items, pass, function()
       net.pause(cursor.LOOK_MS)
@@ -382,47 +414,46 @@ function Polled:fetch()
    self.needs_hearing = reunion.see(self, pass, items)
    if self.needs_hearing then return nil end
    self.api.largest = math.max(self.api.largest, #items)
-   local verdict = way.check(self, pass, page, items)
-   if verdict == "opaque" then self:make_opaque() end
-   if verdict == "anew" then self:begin(true) end
-   if verdict == "take" and not backlogs.postpone(self, items) then return page, items end
+   if self:accepts(page, items) then return page, items end
 end
 
---- Whether a page is named by its place in the list, which changes when a record is deleted.
----@param o table
----@param request tidemill.PageRequest
----@return true?
-local function is_numbered(o, request)
-   local page = request.page or ""
-   local query = page:find("^%d+$") and ("?%s=%s"):format(o.next_parameter or o.parameter, page)
-   for name in ((query or page) .. "&"):lower():gmatch("([^?&=]+)=%d+%f[&]") do
-      if PLACE_NAMES[name:gsub("%%5[bd]", ""):gsub("%%24", ""):gsub("%A", "")] then return true end
+--- Go on after a page whose records were taken.
+---@package
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[]
+---@param news integer
+function Polled:advance(page, items, news)
+   local pass = assert(self.pass)
+   pass.pages, self.has_advanced = pass.pages + 1, true
+   local request = self:way().next(self, pass, page, items)
+   if request and request.page then pass.is_linked = true end
+   if page.records[1] then seams.note(self, pass, items, news) end
+   self:check_circle(request)
+   request = rests.choose(self, request, page, news)
+   if request then
+      pass.request = request
+      return
    end
-   return nil
+   if not page.next and items[1] then self.api.has_end = self.api.has_links end
+   self:finish()
 end
 
 --- Read one page.
 ---@package
 function Polled:step()
-   local page, items = self:fetch()
-   if not page or not items then return end
+   local page, all = self:fetch()
+   if not page or not all then return end
    local pass = assert(self.pass)
+   local items, hidden = seams.check(self, pass, page, all)
+   if not items then return end
+   if hidden and hidden[1] then self:take(hidden) end
    if self.o.key and items[1] and not self.has_key then
       self.has_key = items[1].has_key
       self.net.expect("key", mill.json.decode(items[1].text))
    end
    local news = self:take(items)
    self:repeat_status(page, news)
-   pass.pages, self.has_advanced = pass.pages + 1, true
-   local request = self:way().next(self, pass, page, items)
-   self:check_circle(request)
-   request = rests.choose(self, request, page, news)
-   if request then
-      pass.request, pass.is_numbered = request, pass.is_numbered or is_numbered(self.o, request)
-      return
-   end
-   if not page.next and items[1] then self.api.has_end = self.api.has_links end
-   self:finish()
+   self:advance(page, items, news)
 end
 
 ---@package
