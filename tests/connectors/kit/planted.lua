@@ -1,4 +1,4 @@
--- Six right connectors and 24 faults, planted by a model that had not read the source of the kit.
+-- Right connectors, and faults that models have planted who had not read the source of the kit.
 --
 --    tidemill test --set name=NAME planted.lua
 --
@@ -40,6 +40,7 @@ right("payments", "an HTTP output with idempotency keys")
 fault("key_with_clock", "payments", "puts the time of the attempt into the key")
 fault("key_of_batch", "payments", "uses one key for all rows of a call")
 fault("key_of_content", "payments", "hashes the row, so that equal payments collapse")
+fault("key_with_date", "payments", "puts the date of the attempt into the key")
 fault("confirm_first", "payments", "confirms a row before it is sent")
 
 right("ledger", "an SQLite output with marks")
@@ -48,6 +49,18 @@ fault("no_transaction", "ledger", "has no BEGIN and COMMIT")
 fault("mark_not_compared", "ledger", "does not compare the mark with previous_mark")
 fault("insert_in_pcall", "ledger", "warns about a failed INSERT, and commits the rest")
 fault("one_mark_for_all", "ledger", "ignores the mark's name, so that outputs share one")
+
+right("chunks", "an HTTP output that sends 100 lines at a time")
+fault("chunk_off_by_one", "chunks", "skips the row after each full request")
+fault("gives_up", "chunks", "tries three times, and then only warns")
+fault("row_as_pattern", "chunks", "uses the rows as the replacement of a gsub")
+
+right("after_id", "a paged HTTP API with an id cursor")
+fault("id_is_count", "after_id", "counts the records instead of keeping the last id")
+fault("id_as_text", "after_id", "keeps the largest id, compared as a text")
+
+right("lines", "a TCP feed of lines, which it splits itself")
+fault("rest_dropped", "lines", "drops the part of a line that follows a whole one")
 
 local URL = { url = { type = "url", required = true } }
 
@@ -246,6 +259,7 @@ function kinds.payments()
       for i, row in ipairs(rows) do
          local key = batch:row_id(i)
          if bug "key_with_clock" then key = key .. "-" .. net.now() end
+         if bug "key_with_date" then key = key .. "-" .. math.floor(net.now() / 86400000) end
          if bug "key_of_batch" then key = batch.id end
          if bug "key_of_content" then key = mill.hex.encode(mill.sha256(row)) end
          if bug "confirm_first" then batch:confirm(i) end
@@ -313,6 +327,84 @@ function kinds.ledger()
    end
    return { options = { file = "string" }, encode = as_table, open = open, send = send,
       read_mark = read_mark, put_mark = put_mark }, options, { sends = orders(), server = server }
+end
+
+-- POST /lines stores each line.
+function kinds.chunks()
+   local function post(o, net, body)
+      if not bug "gives_up" then return net.http { url = o.url, body = body } end
+      for _ = 1, 3 do
+         if pcall(net.http, { url = o.url, body = body }) then return end
+      end
+      net.warn("failed", "the request failed")
+   end
+   local function send(o, rows, _, net)
+      for i = 1, #rows, bug "chunk_off_by_one" and 101 or 100 do
+         local body = table.concat(rows, "\n", i, math.min(i + 99, #rows))
+         post(o, net, bug "row_as_pattern" and ("ROWS"):gsub("ROWS", body) or body)
+      end
+   end
+   local function server()
+      local kept = {}
+      return { stored = function() return kept end, http = function(request)
+         for line in request.body:gmatch("[^\n]+") do kept[#kept + 1] = line end
+      end }
+   end
+   return { options = URL, send = send }, { url = "https://example.org/lines" },
+      { sends = orders(), server = server }
+end
+
+-- GET /orders?after=ID lists up to two orders.
+function kinds.after_id()
+   local all = orders()
+   local function read(o, after, net, give)
+      local page = decode(net.http { url = o.url, query = { after = after } }.body)
+      if #page == 0 then return net.sleep("1s") end
+      local last = bug "id_is_count" and (after or 0) + #page or page[#page].id
+      for _, order in ipairs(bug "id_as_text" and page or {}) do
+         if tostring(order.id) > tostring(last) then last = order.id end
+      end
+      if bug "id_as_text" and tostring(after or 0) > tostring(last) then last = after end
+      give(page, last)
+   end
+   local function server()
+      return { http = function(request)
+         local page = {}
+         for _, order in ipairs(all) do
+            if order.id > tonumber(request.query.after or 0) and #page < 2 then
+               page[#page + 1] = order
+            end
+         end
+         return { json = page }
+      end }
+   end
+   return { options = URL, read = read }, { url = "https://example.org/orders" },
+      { reads = all, server = server }
+end
+
+-- After a line with a count, the server sends the orders that follow so many.
+function kinds.lines()
+   local all = orders()
+   local function read(_, at, net, give)
+      local state, lines = net.state, {}
+      if not state.socket then
+         state.socket, state.rest = net.tcp { host = "127.0.0.1", port = 1 }, ""
+         state.socket:write((at or 0) .. "\n")
+      end
+      if not state.socket:wait("1s") then return net.sleep("1s") end
+      local bytes = state.rest .. state.socket:read()
+      for line in bytes:gmatch("([^\n]*)\n") do lines[#lines + 1] = line end
+      state.rest = bug "rest_dropped" and lines[1] and "" or bytes:match("[^\n]*$")
+      give(lines, (at or 0) + #lines)
+   end
+   local function server()
+      return { tcp = function(connection)
+         local from = tonumber(connection:line() or "")
+         for i = (from or #all) + 1, #all do connection:write(encode(all[i]) .. "\n") end
+         connection:line()
+      end }
+   end
+   return { options = {}, read = read }, {}, { reads = all, server = server }
 end
 
 local declaration, options, test = kinds[assert(chosen, "unknown name: " .. NAME)]()

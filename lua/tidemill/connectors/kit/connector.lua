@@ -8,6 +8,7 @@ local pages = require "tidemill.connectors.kit.pages"
 local real = require "tidemill.connectors.kit.real"
 local rooms = require "tidemill.api.rooms"
 local rows_module = require "tidemill.connectors.lua.rows"
+local samples = require "tidemill.connectors.kit.samples"
 local search = require "tidemill.connectors.kit.search"
 local session = require "tidemill.connectors.lua.session"
 local story = require "tidemill.connectors.kit.story"
@@ -19,6 +20,7 @@ local ROLES = {
    output = require "tidemill.connectors.kit.output",
 }
 local BATCHES = 3
+local VOID = { verdict = "exactly once", points = {} } -- a trial that says nothing
 local FUNCTION = { type = "function" }
 local SERVER = {
    options = { type = "table" }, http = { type = "any" }, tcp = FUNCTION, query = FUNCTION,
@@ -34,6 +36,7 @@ local SERVER = {
 ---@field index integer of the node in the job
 ---@field tools tidemill.TestTools
 ---@field network function
+---@field claim string the verdict that it must reach
 ---@field trial_count integer
 ---@field batches { row: any, key: string?, number: integer }[][] of an output in this trial
 ---@field compare fun(rows: any[]): string[], string[] those that are missing, and too many
@@ -200,24 +203,55 @@ local function try_tie(test, faults, variant)
    undo()
    if not ok or not is_changed or outcome.trial.mistake or variants.is_void(variant.tie, wanted,
       untied, collections.set_of(texts_of(role.rows())), outcome.trial.page_max) then
-      return { verdict = "exactly once", points = {} }
+      return VOID
    end
    test.has_tried_ties = true
    return outcome
 end
 
---- Like try, for a variant that looks for one mistake.
+--- Like try, with sparse ids. A fake server that takes an id for an index skips records, but
+--- repeats none. So only repeats count.
 ---@param test tidemill.KitTest
 ---@param faults table<string, string>
 ---@param variant tidemill.KitVariant
 ---@return tidemill.KitOutcome
-local function try_feared(test, faults, variant)
-   local sends = assert(test.sends)
-   if variant.has_equal_rows then sends[#sends + 1] = sends[1] end
-   local ok, outcome = pcall(try, test, faults, variant)
-   if variant.has_equal_rows then sends[#sends] = nil end
-   if not ok or outcome.verdict ~= variant.fears then
-      return { verdict = "exactly once", points = {} }
+local function try_sparse(test, faults, variant)
+   local undo = samples.spread(test.reads)
+   local ok, outcome, role, wanted = pcall(try, test, faults, variant)
+   undo()
+   if not ok then return VOID end
+   local _, surplus = test.compare(role.rows())
+   if not collections.set_of(wanted)[surplus[1] or ""] then return VOID end
+   outcome.why = outcome.why .. "\n" .. variant.advice
+   return outcome
+end
+
+--- Like try, with other rows. The server need not expect them.
+---@param test tidemill.KitTest
+---@param sends any[]?
+---@param variant tidemill.KitVariant
+---@return tidemill.KitOutcome? outcome nil if the server has failed, or refused a row
+local function try_rows(test, sends, variant)
+   local own = test.sends
+   test.sends = sends or own
+   local ok, outcome, role = pcall(try, test, {}, variant)
+   test.sends = own
+   return ok and not (sends and next(role.refused)) and outcome or nil
+end
+
+--- Like try, for a variant without faults that looks for one mistake.
+---@param test tidemill.KitTest
+---@param variant tidemill.KitVariant
+---@return tidemill.KitOutcome
+local function try_feared(test, variant)
+   local outcome = try_rows(test, variant.sends, variant) or VOID
+   if outcome.verdict ~= variant.fears then return VOID end
+   if variant.control and (try_rows(test, variant.control, variant) or outcome).why then
+      return VOID
+   end
+   if variant.is_remark then
+      table.insert(test.remarks, ("a row is wrong if %s; %s"):format(variant.says, variant.advice))
+      return VOID
    end
    outcome.why = outcome.why .. "\n" .. variant.advice
    return outcome
@@ -228,9 +262,10 @@ end
 ---@param variant tidemill.KitVariant?
 ---@return tidemill.KitOutcome
 local function try_any(test, faults, variant)
+   if variant and variant.fears then return try_feared(test, variant) end
    if variant then
-      return ((variant.tie and try_tie or variant.fears and try_feared or try)(test, faults,
-         variant))
+      local run = variant.tie and try_tie or variant.has_sparse_ids and try_sparse or try
+      return (run(test, faults, variant))
    end
    local outcome = try(test, faults, variants.PLAIN)
    if test.trial_count == 1 and outcome.verdict == "at least once" then
@@ -247,6 +282,7 @@ local function note_remarks(test, name)
    if times[1] and not (has_ties or test.has_tried_ties or test.faults == 0) then
       table.insert(test.remarks, "ties were not tried; give two records the same " .. times[1])
    end
+   if test.faults == 0 then table.insert(test.remarks, "no fault was tried") end
    for _, remark in ipairs(test.remarks) do test.tools.note(name .. ": " .. remark) end
 end
 
@@ -277,7 +313,7 @@ end
 ---@return string? err
 local function run(test)
    local use, tools = test.node.connector, test.tools
-   local claim = test.guarantee or claim_of(use)
+   test.claim = test.guarantee or claim_of(use)
    local own = real.open(tools.allowed.net, test.hosts or {})
    test.network = real.open(tools.allowed.net, test.hosts or {})
    test.net = session.new(use, own, { job = test.job, opens_any_database = true }).net
@@ -292,12 +328,12 @@ local function run(test)
    end, test.faults)
    if not ok then return "t:connector: " .. worst end
    local name = ("%s %s"):format(use.role, test.node.name or use.definition.name)
-   if search.RANKS[worst.verdict] <= search.RANKS[claim] then
+   if search.RANKS[worst.verdict] <= search.RANKS[test.claim] then
       tools.note(("%s: %s (%d trial%s)"):format(name, worst.verdict, test.trial_count,
          test.trial_count == 1 and "" or "s"))
       return note_remarks(test, name)
    end
-   return tell_failure(name, claim, worst)
+   return tell_failure(name, test.claim, worst)
 end
 
 ---@param test tidemill.KitTest

@@ -17,6 +17,7 @@ end
 M.ALL = {
    before = { says = "FAILS, and does not reach the server" },
    after = { says = "takes effect, but its ANSWER IS LOST" },
+   down = { says = "FAILS, and so do the calls after it: the server is DOWN", is_rare = true },
    void = { says = "seems to work, but the connection breaks, and the BYTES ARE LOST" },
    busy = { says = "gets STATUS 503", status = 503 },
    moved = status(308), unknown = status(401), limited = status(429), broken = status(500),
@@ -40,9 +41,9 @@ end
 
 --- The faults of the network, by the calls that they can strike.
 M.OF_CALLS = {
-   http = { "before", "after", "busy", "unknown", "limited", "broken", "moved", "late" },
-   query = { "before", "after" }, write = { "before", "after", "void", "torn" },
-   connect = { "before" }, start_tls = { "before" }, receive = { "after", "torn" },
+   http = { "before", "after", "busy", "unknown", "limited", "broken", "moved", "late", "down" },
+   query = { "before", "after", "down" }, write = { "before", "after", "void", "torn", "down" },
+   connect = { "before", "down" }, start_tls = { "before" }, receive = { "after", "torn" },
 }
 
 --- What a server or a proxy answers in place of the expected page.

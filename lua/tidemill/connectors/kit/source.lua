@@ -64,7 +64,8 @@ return function(trial, test, server)
 
    function role.on_wait(has_caught_up)
       waits = waits + 1
-      if has_caught_up or waits >= WAITS_MAX then catch_up() end
+      if not trial.has_left_bytes and (has_caught_up or waits >= WAITS_MAX) then catch_up() end
+      trial.has_left_bytes = false
    end
 
    function role.read_page(body)

@@ -51,14 +51,19 @@ local job = mill.job("test", { allow = { "net" } })
 local options = { url = "http://127.0.0.1:8080" }
 job:from(connector, options):to(connector, options)
 
-local items = { { id = 1 }, { id = 2 }, { id = 3 }, { id = 4 }, { id = 5 } }
+local items = { { id = 7 }, { id = 9 }, { id = 10 }, { id = 12 }, { id = 99 } }
 
 job:test("reads each item once", function(t)
    t:connector { reads = items, server = function()
       return {
          http = function(request)
-            local after = tonumber(request.query.after)
-            return { json = { items = { items[after + 1], items[after + 2] } } }
+            local page = {}
+            for _, item in ipairs(items) do
+               if item.id > tonumber(request.query.after) and #page < 2 then
+                  table.insert(page, item)
+               end
+            end
+            return { json = { items = page } }
          end,
       }
    end }

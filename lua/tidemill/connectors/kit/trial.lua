@@ -10,6 +10,7 @@ local M = {}
 
 local CALLS_MAX = 10000
 local FAILURES_MAX = 10
+local DOWN_CALLS = 12 -- more than a connector is likely to try by itself
 local RECOVERY_MS = 1000
 local POLL_MS = 20
 local BROKEN = "the test has broken the connection"
@@ -41,7 +42,9 @@ local BROKEN = "the test has broken the connection"
 ---@field page_max integer the most records that an answer has had
 ---@field newest integer the last place in `reads` that an answer has had
 ---@field has_received boolean?
+---@field has_left_bytes boolean? in the last read since a source has waited
 ---@field is_full boolean? the server has no room, until the connector has heard of it
+---@field down_calls integer? that fail yet, unless the connector fails or has caught up first
 ---@field sockets table<integer, { held: string, is_silent: boolean? }> those that are open
 local Trial = {}
 Trial.__index = Trial
@@ -110,8 +113,8 @@ function Trial:fail(message)
    if self.ending then return self:halt(self.ending) end
    self:note(message:find(BROKEN, 1, true) and "the connector raises that error"
       or "the connector raises: " .. message:match("[^\n]*"))
-   self:pass(RECOVERY_MS)
-   self.failure_count = self.failure_count + 1
+   self:pass(self.variant.recovery_ms or RECOVERY_MS)
+   self.failure_count, self.down_calls = self.failure_count + 1, nil
    if self.failure_count >= FAILURES_MAX and not self:wait() then
       self:give_up("it fails again and again: " .. message)
    end
@@ -187,19 +190,24 @@ function Trial:shorten_result(event, possible)
    end
 end
 
---- The faults that let a call seem to work. Each returns the call's result.
+--- The faults that need code of their own. Each returns the call's result.
 ---@type table<string, fun(self: tidemill.KitTrial, event: tidemill.KitEvent, act: function): any>
-local HIDDEN = {}
+local SPECIAL = {}
 
-function HIDDEN.void(self) return true, self:disconnect() end
+function SPECIAL.void(self) return true, self:disconnect() end
 
-function HIDDEN.silent(self, event)
+function SPECIAL.down(self)
+   self.down_calls = DOWN_CALLS
+   return self:disconnect()
+end
+
+function SPECIAL.silent(self, event)
    self.sockets[event.request.socket].is_silent = true
    return true
 end
 
 --- An error of the fake server counts as its way to hang up.
-function HIDDEN.torn(self, event, act)
+function SPECIAL.torn(self, event, act)
    local request, result = event.request, true
    if event.name == "receive" then
       result = self:ask(act, event.name, request)
@@ -247,7 +255,7 @@ function Trial:point(name, request, act)
    local fault, has_faults = event.fault, self.variant.faults == "all"
    if has_faults then self:add_faults(possible, name) end
    self.is_full = self.is_full and name == "write"
-   if HIDDEN[fault] then return HIDDEN[fault](self, event, act), BROKEN end
+   if SPECIAL[fault] then return SPECIAL[fault](self, event, act), BROKEN end
    local err = self:act(event, act)
    if has_faults then
       possible[#possible + 1] = "kill"
@@ -264,6 +272,7 @@ end
 ---@param has_caught_up boolean?
 function Trial:sleep(ms, has_caught_up)
    self:pass(ms)
+   if has_caught_up then self.down_calls = nil end
    if self.role.on_wait then self.role.on_wait(has_caught_up) end
 end
 
@@ -285,12 +294,14 @@ local QUIET = {
    end,
 }
 
+--- The next piece of the bytes that a socket holds back.
 ---@param socket { held: string }
 ---@return string
-local function take_byte(socket)
-   local byte = socket.held:sub(1, 1)
-   socket.held = socket.held:sub(2)
-   return byte
+function Trial:take_piece(socket)
+   local piece = socket.held:sub(1, assert(self.variant.piece_size)(socket.held))
+   socket.held = socket.held:sub(#piece + 1)
+   self.has_left_bytes = socket.held ~= ""
+   return piece
 end
 
 --- Answer a call of the session.
@@ -299,7 +310,7 @@ end
 ---@return any result, string? err
 function Trial:call(name, request)
    local socket = name == "receive" and self.sockets[request.socket]
-   if socket and socket.held ~= "" and not self.ending then return (take_byte(socket)) end
+   if socket and socket.held ~= "" and not self.ending then return self:take_piece(socket) end
    self.call_count = self.call_count + 1
    if self.call_count > CALLS_MAX then
       self:give_up(("it is not done after %d calls"):format(CALLS_MAX))
@@ -330,9 +341,19 @@ end
 function Trial:receive(socket, bytes, timeout)
    if bytes == "" then self:sleep(self.is_real and 0 or timeout) end
    self.has_received = self.has_received or #bytes > 1
-   if not self.variant.has_single_bytes then return bytes end
+   if not self.variant.piece_size then return bytes end
    socket.held = bytes
-   return (take_byte(socket))
+   return self:take_piece(socket)
+end
+
+--- Whether a call fails because the server is still down.
+---@param name string
+---@return boolean
+function Trial:is_down(name)
+   if not (self.down_calls and faults.OF_CALLS[name]) then return false end
+   self.down_calls = self.down_calls > 1 and self.down_calls - 1 or nil
+   self:note(name .. " fails")
+   return true
 end
 
 --- A call that a fault can strike.
@@ -343,6 +364,7 @@ function Trial:reach(name, request)
    local socket = self.sockets[request.socket]
    if request.socket and not socket then return nil, BROKEN end
    if socket and socket.is_silent then return self:stay_silent(name, request) end
+   if self:is_down(name) then return nil, BROKEN end
    local result, err = self:point(name, request, self.role.calls[name] or self.backend)
    if name == "connect" and result then self.sockets[result] = { held = "" } end
    if name == "receive" and result then return (self:receive(socket, result, request.timeout)) end
@@ -360,7 +382,7 @@ function Trial:run(role, load)
       local ok, err = coroutine.resume(self.life, load(), call)
       if not ok then error(err, 0) end
       self:disconnect()
-      self:pass(RECOVERY_MS)
+      self:pass(self.variant.recovery_ms or RECOVERY_MS)
       local ending = self.ending
       self.ending, self.deadline = nil, nil
       local is_killed = ending == "kill" or ending == "cut"

@@ -1,5 +1,6 @@
 --- Other ways to run a test, which a job meets without any fault. Pure.
 local pages = require "tidemill.connectors.kit.pages"
+local samples = require "tidemill.connectors.kit.samples"
 
 local M = {}
 
@@ -8,15 +9,22 @@ local M = {}
 ---@field faults "all"|"pages"|"none" those that it is tried with
 ---@field rows_max integer? in a call of send
 ---@field is_one_batch boolean?
----@field has_single_bytes boolean? in each read from a socket
+---@field piece_size (fun(bytes: string): integer)? how much of them a read from a socket gives
+---@field recovery_ms number? after a failure or a kill
+---@field has_sparse_ids boolean? in `reads`
+---@field sends any[]? instead of the test's
+---@field control any[]? a few rows like these; the variant counts only if they arrive
+---@field is_remark boolean? the fake server may be at fault, so the test does not fail
 ---@field tie integer? this record of `reads` has the time of the one before it
----@field has_equal_rows boolean? the first row of `sends` comes twice
 ---@field commits_late boolean? each call of send takes effect again after it has succeeded
 ---@field has_neighbour boolean? an output with another name has sent its first batch before
 ---@field fears string? the only verdict that counts: a fake server need not expect this variant
 ---@field advice string? for a connector that gets that verdict
 
 local TIES_MAX = 8
+local MANY_ROWS = 1200 -- more than the usual limits of a request
+local PIECE_BYTES = 7
+local DAY_MS = 25 * 3600 * 1000 -- so that the date changes too
 
 ---@type tidemill.KitVariant
 M.PLAIN = { says = "", faults = "all" }
@@ -43,11 +51,58 @@ local function add_sending(all, test, use)
    end
    local replaces = use.definition.key or use.definition.effect == "replaces"
    if not (replaces or test.stores or test.is_refused[1]) then
-      all[#all + 1] = { says = "the first row comes TWICE", faults = "none", has_equal_rows = true,
+      local sends = { unpack(test.sends) }
+      sends[#sends + 1] = sends[1]
+      all[#all + 1] = { says = "the first row comes TWICE", faults = "none", sends = sends,
          fears = "loses rows", advice = "tell equal rows apart by batch:row_id(i), or give the "
             .. "connector a function key if they are one row to the target" }
    end
 end
+
+--- Add the variants of an output that would take too long on a real server, or confuse its clock.
+---@param all tidemill.KitVariant[]
+---@param test tidemill.KitTest
+local function add_faked(all, test)
+   if test.claim == "exactly once" then
+      all[#all + 1] = { says = "the job goes on only A DAY LATER", faults = "all",
+         recovery_ms = DAY_MS }
+   end
+   if test.stores or next(test.is_refused) then return end
+   local many, hard = samples.multiply(test.sends, MANY_ROWS), samples.harden(test.sends)
+   if many then
+      all[#all + 1] = { says = ("one batch has %d ROWS"):format(#many), faults = "none",
+         is_one_batch = true, sends = many, control = { many[1], many[2], many[#many] },
+         fears = "loses rows", advice = "check how the rows of a large call are split" }
+   end
+   if hard then
+      all[#all + 1] = { says = "a text ends with" .. samples.HARD_TEXT, faults = "none",
+         sends = hard, fears = "has wrong rows", is_remark = true,
+         advice = "check how the connector escapes it, and how the fake server reads it" }
+   end
+end
+
+--- Add the variants of a source.
+---@param all tidemill.KitVariant[]
+---@param test tidemill.KitTest
+---@param first tidemill.KitTrial
+local function add_reading(all, test, first)
+   local reads = assert(test.reads)
+   if test.claim == "exactly once" and not first.is_real and samples.are_dense(reads) then
+      all[#all + 1] = { says = "the ids have GAPS, and pass from two digits to three",
+         faults = "none", has_sparse_ids = true,
+         advice = "go on from the last id, and compare ids as numbers" }
+   end
+   local names = pages.times_of(reads)
+   for i = 2, names[1] and math.min(#reads, TIES_MAX) or 0 do
+      all[#all + 1] = { says = ("records %d and %d have THE SAME %s"):format(i - 1, i, names[1]),
+         faults = "pages", tie = i }
+   end
+end
+
+--- A read ends within the second line, or else within a few bytes.
+---@param bytes string
+---@return integer
+local function size_across(bytes) return (bytes:find("\n.") or PIECE_BYTES - 1) + 1 end
 
 --- Those that can differ from the first trial.
 ---@param test tidemill.KitTest
@@ -57,15 +112,14 @@ end
 function M.after(test, first, use)
    local all = {}
    if use then add_sending(all, test, use) end
+   if use and not first.is_real then add_faked(all, test) end
    if first.has_received then
       all[#all + 1] = { says = "the server's bytes come ONE AT A TIME", faults = "none",
-         has_single_bytes = true }
+         piece_size = function() return 1 end }
+      all[#all + 1] = { says = "the server's bytes come IN PIECES that end within a message",
+         faults = "none", piece_size = size_across }
    end
-   local names = test.reads and pages.times_of(test.reads) or {}
-   for i = 2, names[1] and math.min(#test.reads, TIES_MAX) or 0 do
-      all[#all + 1] = { says = ("records %d and %d have THE SAME %s"):format(i - 1, i, names[1]),
-         faults = "pages", tie = i }
-   end
+   if test.reads then add_reading(all, test, first) end
    return all
 end
 
