@@ -46,3 +46,24 @@ it("a stream that was made again is read from the nanosecond after the last mess
    assert.equal("2024-05-01T10:00:01.000000000Z", start_after(1714557600999, "999999"))
    assert.equal("2024-05-01T10:00:00.008000000Z", start_after(1714557600007, nil))
 end)
+
+it("a mirror that was behind the position gives only the messages after it", function()
+   local use = half.load(('local job = require("tidemill").job("j") %s return job')
+      :format(SCRIPT:format(""))).nodes[1].connector
+   local nats, number, given = { max_payload = 1000, request = function() end }, 0, nil
+   function nats.ask()
+      return { config = { retention = "limits", mirror = {} }, name = "c", num_pending = 0,
+         delivered = { stream_seq = 3 }, state = { first_seq = 1, last_seq = 3, messages = 0 } }
+   end
+   function nats.receive()
+      number = number + 1
+      if number > 3 then return { status = "404" } end
+      return { subject = "a", headers = "", payload = tostring(3 + number),
+         reply = ("$JS.ACK.S.c.1.%d.%d.171455760000000000%d.0"):format(3 + number, number, number) }
+   end
+   local function nothing() end
+   use.definition.read(use.options, { sequence = 5, last_ms = 1714557600000, last_ns = "000002" },
+      { state = { nats = nats }, warn = nothing, gauge = nothing, sleep = nothing },
+      function(records) given = records end)
+   assert.same({ "6" }, given)
+end)

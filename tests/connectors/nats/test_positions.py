@@ -94,6 +94,23 @@ def test_a_restored_stream_is_the_same_data(place):
     job.counts(17).says("made again or restored")
 
 
+@pytest.mark.parametrize("second, published, total", (("real", 0, 10), ("three", 7, 17)))
+def test_a_second_restore_before_any_new_message_counts_right(place, second, published, total):
+    nats = filled(place, "real", 3)
+    job = Counting(place, source(nats))
+    for backup, more in ("three", 2), ("five", 5):
+        nats.stop()
+        shutil.copytree(place / "real", place / backup)
+        nats.start()
+        nats.publish("in.a", [{}] * more)
+    job.counts(10)
+    restart_with(nats, "real", "five")
+    job.counts(None).says("made again or restored")
+    restart_with(nats, "five", second)
+    nats.publish("in.a", [{}] * (published + 1))
+    job.counts(total + 1)
+
+
 def test_lines_of_influx_and_of_json_are_records(place):
     nats = Nats(place).create("IN")
     nats.publish("in.a", [b"a v=1 1\nb v=2 2\n", b"c v=3 3"])

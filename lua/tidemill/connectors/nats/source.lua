@@ -10,7 +10,8 @@ local mill = shipped.mill
 ---@class tidemill.NatsPosition
 ---@field sequence integer the stream is read up to here
 ---@field last integer? the sequence of the last message that passed the filter
----@field last_ms integer? when the server stored that message
+---@field last_ms integer? when the server stored that message. After a restore, there is no `last`
+--- until a message comes, and this time is the position
 ---@field last_ns string? the six digits after that millisecond; releases lack this and the rest
 ---@field stream string? its name, and its oldest message at the last look
 ---@field first integer?
@@ -101,6 +102,26 @@ local function has_gone_back(o, nats, state, at)
    return order == 1 or not order and mill.time(state.first_ts) > at.last_ms + 1
 end
 
+--- Set where a consumer begins. Only sequences show that messages were removed unread.
+---@param o table
+---@param net table
+---@param state table of the stream
+---@param at tidemill.NatsPosition
+---@param config table of the consumer
+local function choose_start(o, net, state, at, config)
+   local is_reset = has_gone_back(o, net.state.nats, state, at)
+   if is_reset then
+      net.warn("stream_resets", ("the stream was made again or restored since message %d. The job "
+         .. "reads the messages that are newer; unread ones of the old stream are lost")
+         :format(at.sequence))
+   end
+   if is_reset or at.last_ms and not at.last and state.first_seq <= at.sequence + 1 then
+      config.deliver_policy, config.opt_start_time = "by_start_time", time_after(at)
+   else
+      config.deliver_policy, config.opt_start_seq = "by_start_sequence", at.sequence + 1
+   end
+end
+
 ---@param o table
 ---@param net table
 ---@param info table of the stream
@@ -122,15 +143,8 @@ local function make_consumer(o, net, info, at)
       ack_policy = "none", filter_subject = o.subject, mem_storage = true, num_replicas = 1,
       inactive_threshold = CONSUMER_IDLE_MS * NS_PER_MS,
    }
-   if has_gone_back(o, nats, state, at) then
-      config.deliver_policy = "by_start_time"
-      config.opt_start_time = time_after(at)
-      net.warn("stream_resets", ("the stream was made again or restored since message %d. The job "
-         .. "reads the messages that are newer; unread ones of the old stream are lost")
-         :format(at.sequence))
-   else
-      config.deliver_policy, config.opt_start_seq = "by_start_sequence", at.sequence + 1
-   end
+   choose_start(o, net, state, at, config)
+   net.state.is_mirror = info.config.mirror ~= nil
    local made = nats:ask("CONSUMER.CREATE." .. o.stream,
       { stream_name = o.stream, config = config })
    net.state.consumer, net.state.delivered = o.stream .. "." .. made.name, 0
@@ -151,6 +165,27 @@ local function with_metadata(message, at)
    if not pcall(mill.json.decode, value) then value = mill.json.encode(value) end
    return ('{"subject":%s,"sequence":%d,"time":%d,"headers":%s,"value":%s}'):format(
       mill.json.encode(message.subject), at.last, at.last_ms, mill.json.encode(headers), value)
+end
+
+---@param o table
+---@param net table
+---@param records string[]
+---@param message tidemill.NatsMessage
+---@param at tidemill.NatsPosition at that message
+local function add_records(o, net, records, message, at)
+   if not o.metadata then return payloads.add_records(o, net, records, message.payload) end
+   records[#records + 1] = with_metadata(message, at)
+end
+
+--- A mirror that was behind the position catches up with messages that were read.
+---@param state table of `net`
+---@param at tidemill.NatsPosition
+---@param ms number? of a message
+---@param ns string
+---@return boolean
+local function was_read(state, at, ms, ns)
+   if at.last or not (at.last_ms and state.is_mirror) then return false end
+   return ms < at.last_ms or ms == at.last_ms and ns <= (at.last_ns or ns)
 end
 
 --- A message's numbers are in its reply subject, which newer servers begin with two more parts:
@@ -184,12 +219,10 @@ local function pull(o, net, at, may_wait)
       if not sequence then sequence, number, ms, ns = message.reply:match(LONG_REPLY) end
       state.delivered, count = state.delivered + 1, count + 1
       if tonumber(number) ~= state.delivered then error("a message was dropped on its way", 0) end
-      at.sequence, at.last, at.last_ms = tonumber(sequence), tonumber(sequence), tonumber(ms)
-      at.last_ns = ns
-      if o.metadata then
-         records[#records + 1] = with_metadata(message, at)
-      else
-         payloads.add_records(o, net, records, message.payload)
+      at.sequence = tonumber(sequence)
+      if not was_read(state, at, tonumber(ms), ns) then
+         at.last, at.last_ms, at.last_ns = at.sequence, tonumber(ms), ns
+         add_records(o, net, records, message, at)
       end
       room = room - #message.subject - #message.reply - #message.headers - #message.payload
    end
