@@ -50,5 +50,6 @@ for name, paging in pairs(PAGINGS) do
 end
 
 it("each record comes once, however the API behaves", function()
-   simulation.check_seeds(os.getenv("BACKLOG_SEEDS") or "37 242 269 881", simulation.run_backlog)
+   local seeds = os.getenv("BACKLOG_SEEDS") or "37 242 268 269 881"
+   simulation.check_seeds(seeds, simulation.run_backlog)
 end)

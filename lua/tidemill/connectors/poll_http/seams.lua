@@ -132,10 +132,10 @@ end
 ---@param first integer where the trail begins; 1 if that is on an earlier page
 ---@return tidemill.CursorItem[]
 local function without_forgotten(s, places, items, first)
-   local is_falling, kept = s.api.order == "falling", {}
-   local reach = is_falling and first > 1 and places[name_of(items[first])] / 2 or 0
+   local may_grow_in_front, kept = (s.api.order or "rising") ~= "rising", {}
+   local reach = may_grow_in_front and first > 1 and places[name_of(items[first])] / 2 or 0
    for i, item in ipairs(items) do
-      local is_forgotten = i < first - reach or is_falling and places[name_of(item)]
+      local is_forgotten = i < first - reach or not item.may_be_twin and places[name_of(item)]
       if item.entry or not is_forgotten then kept[#kept + 1] = item end
    end
    return kept
