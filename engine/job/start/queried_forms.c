@@ -63,8 +63,8 @@ static bool is_recorded_otherwise(const struct queried_forms *f, uint32_t stage)
 /* @param column  three texts of query_ops.list_reformed. @owns the caller */
 static char *describe(char *const *column, bool is_sure, const char *label)
 {
-    OWNED char *shown = strcmp(column[0], "#") == 0 ? memory_text("the key")
-                                                    : text_format("the column \"%s\"", column[0]);
+    OWNED char *shown =
+        *column[0] == '#' ? memory_text("the key") : text_format("the column \"%s\"", column[0]);
     if (*column[2] == '\0') {
         return text_format("it %s %s of %s, and %s has another form in this edition",
                            is_sure ? "keeps" : "may keep", shown, label, column[1]);
@@ -97,39 +97,50 @@ static struct named_column read_column(const struct graph *g, const char *text, 
     };
 }
 
+/* "#" stands for each part of a key. */
+static bool is_same_name(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0 || (*a == '#' && *b == '#' && (a[1] == '\0' || b[1] == '\0'));
+}
+
 static bool is_named(const struct named_column *c, char *const *column)
 {
-    return *c->name == '\0' || strcmp(c->name, column[0]) == 0;
+    return *c->name == '\0' || is_same_name(c->name, column[0]);
 }
 
-/* Add the types of what a column meets, written as in query_ops.list_reformed. */
-static int list_met(struct queried_forms *f, const char *text, struct texts *types, struct error *e)
+/* What the columns of a line meet. */
+struct met {
+    struct named_column other;
+    const struct texts *columns; /* of the other's query; NULL for a key of events */
+    bool is_by_parts;            /* two whole keys meet */
+};
+
+static int read_met(struct queried_forms *f, const struct named_column *c, const char *text,
+                    struct met *met, struct error *e)
 {
     if (*text == '\0') {
-        texts_add(types, memory_text("<>"));
         return 0;
     }
-    struct named_column other = read_column(f->job->options.graph, text, false);
-    const struct texts *columns = NULL;
-    int rc = ask(f, other.query, other.label, &columns, e);
-    for (uint32_t i = 0; rc == 0 && i + 2 < columns->count; i += 3) {
-        char *const *column = columns->items + i;
-        if (is_named(&other, column) && strcmp(column[2], "type") == 0) {
-            texts_add(types, text_format("<%s>", column[1]));
-        }
-    }
-    return rc;
+    met->other = read_column(f->job->options.graph, text, false);
+    met->is_by_parts = strcmp(c->name, "#") == 0 && strcmp(met->other.name, "#") == 0;
+    return ask(f, met->other.query, met->other.label, &met->columns, e);
 }
 
-/* @param when  the third text of a column */
-static bool differs(const char *when, struct slice use, const struct texts *met)
+/* Whether a column meets a type that gives it another form. */
+static bool differs_by(char *const *column, const struct met *met)
 {
-    for (uint32_t i = 0; i < met->count; i++) {
-        if (strstr(when, met->items[i]) != NULL) {
-            return true;
-        }
+    if (met->columns == NULL) {
+        return strstr(column[2], "<>") != NULL;
     }
-    return slice_is(use, when);
+    bool differs = false;
+    for (uint32_t i = 0; i + 2 < met->columns->count && !differs; i += 3) {
+        char *const *other = met->columns->items + i;
+        OWNED char *type = text_format("<%s>", other[1]);
+        differs = is_named(&met->other, other) && strcmp(other[2], "type") == 0 &&
+                  (!met->is_by_parts || is_same_name(column[0], other[0])) &&
+                  strstr(column[2], type) != NULL;
+    }
+    return differs;
 }
 
 /* @param line  of the setting, without its end; it is cut at its tab */
@@ -146,24 +157,35 @@ static int check_line(struct queried_forms *f, char *line, struct reformed *foun
     if (f->recorded != NULL && !(is_in_past && is_recorded_otherwise(f, c.index))) {
         return 0;
     }
-    OWNED_TEXTS met = {0};
+    struct met met = {0};
     const struct texts *columns = NULL;
-    int rc = tab != NULL ? list_met(f, tab + 1, &met, e) : 0;
+    int rc = tab != NULL ? read_met(f, &c, tab + 1, &met, e) : 0;
     rc = rc == 0 ? ask(f, c.query, c.label, &columns, e) : rc;
     for (uint32_t i = 0; rc == 0 && i + 2 < columns->count; i += 3) {
         char *const *column = columns->items + i;
-        if (is_named(&c, column) && differs(column[2], use, &met) &&
-            (found->what == NULL || is_in_past)) {
+        if (is_named(&c, column) && (found->what == NULL || is_in_past) &&
+            (tab != NULL ? differs_by(column, &met) : slice_is(use, column[2]))) {
             memory_free(found->what);
-            *found =
-                (struct reformed){describe(column, *c.name != '\0', c.label), is_in_past, NULL};
-            if (settings_flag(c.query, "gives_versions")) {
-                found->table = identity_find(&f->job->identities, IDENTITY_STATE, c.index);
-            }
+            found->what = describe(column, *c.name != '\0', c.label);
+            found->is_in_past = is_in_past;
             break;
         }
     }
     return rc;
+}
+
+/* The table whose versions a stage keeps, whichever of its columns differs. One that makes its keys
+ * is its own input. Those lines come first. */
+static const struct identity *find_versions(const struct job *job, const char *lines)
+{
+    for (; *lines != '\0'; lines += strcspn(lines, "\n") + 1) {
+        struct named_column c = read_column(job->options.graph, lines + strcspn(lines, " "),
+                                            text_starts_with(lines, "side "));
+        if (settings_flag(c.query, "gives_versions")) {
+            return identity_find(&job->identities, IDENTITY_STATE, c.index);
+        }
+    }
+    return NULL;
 }
 
 int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed *found,
@@ -176,6 +198,7 @@ int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed 
         (f->recorded == NULL && readings_find_move(job) == MOVE_NONE)) {
         return 0;
     }
+    found->table = find_versions(job, lines);
     int rc = 0;
     for (size_t size = 0; *lines != '\0' && rc == 0 && !found->is_in_past; lines += size + 1) {
         size = strcspn(lines, "\n");

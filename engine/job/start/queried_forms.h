@@ -11,8 +11,9 @@
  *     met INDEX COLUMN      ...and a tab follows, and then INDEX COLUMN of another column that
  *                           makes the same part of those keys; or nothing, for a key of events
  *
- * An empty name stands for all columns, and "#" for those of a table's key. The past of a table
- * `has_forms_in_past`, and with `may_lack_facts`, it has no types by which to convert its keys.
+ * The lines are sorted. An empty name stands for all columns, "#" for those of a table's key, and
+ * "#N" for its part N. The past of a table `has_forms_in_past`, and with `may_lack_facts`, it has
+ * no types by which to convert its keys.
  *
  * @thread the coordinator
  */

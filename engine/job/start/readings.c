@@ -84,8 +84,8 @@ static void compare_key_forms(struct store *store, const struct identity *old, c
     } else if (is_found(store, old, lineage, "column_keys", may_be_converted)) {
         readings_raise(
             change, LINEAGE_CHANGED,
-            "its keys are compared as in their table now (if no column of them is citext, "
-            "char(n), money or an interval, keep it)");
+            "its keys are compared as in their table now (if all their columns are plain text "
+            "or integers, keep it)");
     }
 }
 

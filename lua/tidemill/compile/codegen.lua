@@ -308,7 +308,7 @@ local function after_input(plan, segment)
    local to = segment.terminal.to
    local list = ({ stage = plan.stages, output = plan.outputs })[segment.terminal.kind]
    local ending = list and list[to] or {}
-   local takes_bytes = not key_types.converts(ending.node) and ending.takes_bytes or nil
+   local takes_bytes = not key_types.needs_values(ending.node) and ending.takes_bytes or nil
    return { operators = segment.operators, node = ending.node, takes_bytes = takes_bytes }
 end
 

@@ -30,8 +30,9 @@ ffi.cdef [[uint32_t mill_facts_version(const struct mill_control *c);
 local M = {}
 
 ---@class tidemill.ColumnTypes
----@field converter fun(all: tidemill.KeyType, own: tidemill.KeyType, is_v2: boolean): function?,
---- string? gives the function that makes equal keys the same, and what is left to warn of
+---@field converter fun(all: tidemill.KeyType, own: tidemill.KeyType, is_v2: boolean,
+--- warn: function): function?, string? gives the function that makes equal keys the same, and
+--- what is left to warn of
 ---@field difference string between the editions: whether keys are converted
 ---@field is_decimal fun(name: string): boolean
 ---@field ignores_case fun(name: string): boolean, boolean and whether the type is a list
@@ -295,9 +296,10 @@ end
 local function make_converter(node, own, meeting, facts_of)
    local keys, all = node.key_types, new_type()
    for _, origin in pairs(meeting) do add_origin(all, origin, facts_of) end
+   local function say(text) warn(node, text) end
    local function of_part(part, own_part)
-      local convert, doubt = keys.rules.converter(part, own_part, keys.is_v2)
-      if doubt then warn(node, doubt) end
+      local convert, doubt = keys.rules.converter(part, own_part, keys.is_v2, say)
+      if doubt then say(doubt) end
       return convert
    end
    return for_all_parts(all, add_origin(new_type(), own, facts_of), of_part)
@@ -404,12 +406,22 @@ local function write_call(w, node, field, variable)
    return result
 end
 
---- Whether the loops before a stage need its keys as Lua values.
 ---@param node table?
 ---@return boolean
 function M.converts(node)
    local keys = node and node.key_types
    return keys and keys.is_v2 and keys.inputs ~= nil or false
+end
+
+--- Whether the loops before a stage need its keys as Lua values. The first edition converts none,
+--- but may warn of one of an event.
+---@param node table?
+---@return boolean
+function M.needs_values(node)
+   for _, origin in pairs(node and (node.key_types or {}).inputs or {}) do
+      if origin.is_open then return true end
+   end
+   return M.converts(node)
 end
 
 --- Write what a loop does with a key before it gives it to a stage.

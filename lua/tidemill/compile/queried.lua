@@ -104,7 +104,8 @@ function Finder:add_converted(found, list, of_whole)
    for input, origin in pairs(list) do
       if origin.is_open then meeting[""] = true end
       for _, column in ipairs(origin.columns) do
-         local name = column.name == "#" and "#" or column.name:match("^%.(%C+)$") or ""
+         local name = column.name == "#" and "#" .. (column.part or "")
+            or column.name:match("^%.(%C+)$") or ""
          meeting[("%d %s"):format(self.plan.stage_of[column.node] - 1, name)] = true
       end
       for i, part in ipairs(origin.parts) do

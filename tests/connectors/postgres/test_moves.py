@@ -115,3 +115,44 @@ def test_a_join_as_of_a_table_has_its_rows_after_a_move(place, more):
     job.run(*words).exits(0)
     job.once([{"k": "ANN", "t": "2024-01-01T00:00:00Z"}])
     check_equal(job.lines("out"), [1], "the joined rows")
+
+
+def test_only_the_same_parts_of_two_keys_meet(place):
+    db = create_database("".join(
+        f"""CREATE TABLE {t} (id uuid, tenant text, PRIMARY KEY (tenant, id));
+            INSERT INTO {t} VALUES ('{UUID}', 'x');""" for t in "ab"))
+    job = moved(place, db, 'db:table("a"):join(db:table("b"))' + COUNT)
+    job.run().exits(0).says_not("another form")
+
+
+def test_a_move_is_refused_if_two_parts_of_one_key_meet(place):
+    db = create_database(f"""CREATE TABLE a (x uuid, y text, PRIMARY KEY (x, y));
+        INSERT INTO a VALUES ('{UUID}', '{UUID}')""")
+    job = moved(place, db, """local t = db:table("a")
+        t:map_keys(|k| -> k[1]):union(t:map_keys(|k| -> k[2]))""" + COUNT)
+    job.run().exits(3).says("uuid has another form")
+
+
+def test_a_join_as_of_a_table_has_its_rows_if_the_other_input_has_moved(place):
+    db = create_database(f"""
+        CREATE TABLE t (k text PRIMARY KEY, n int, at timestamptz DEFAULT '2020-01-01');
+        CREATE TABLE o (id serial PRIMARY KEY, u uuid, at timestamptz DEFAULT '2024-01-01');
+        INSERT INTO t VALUES ('{UUID.lower()}', 1); INSERT INTO o (u) VALUES ('{UUID}')""")
+    job = moved(place, db, """db:table("o"):event_time("at"):map_keys("u"):updates()
+        :join_latest(db:table("t"):event_time("at")):named("j"):map(|_, v| -> v.right.n)
+        :to_files("out")""")
+    advice = "--reset-state j --reset-state t.versions"
+    job.run().exits(3).says(advice)
+    job.run(*advice.split()).exits(0)
+    db.run(f"INSERT INTO o (u, at) VALUES ('{UUID}', '2025-01-01')")
+    job.run().exits(0)
+    check_equal(job.lines("out"), [1, 1], "the joined rows")
+
+
+@pytest.mark.parametrize("key", [UUID, UUID.lower()])
+def test_the_first_edition_warns_of_an_event_that_spells_a_uuid_otherwise(place, key):
+    db = create_database(f"CREATE TABLE t (k uuid PRIMARY KEY); INSERT INTO t VALUES ('{UUID}')")
+    place.write("in/1.jsonl", f'{{"k": "{key}"}}\n')
+    job = Follower(place, db, """job:file_stream("in", { format = "json" }):key_by("k")
+        :left_outer_join(db:table("t")):to_files("out")""")
+    check_equal("spells a uuid" in job.run().exits(0).err, key == UUID, "the warning")

@@ -19,12 +19,18 @@ struct query_ops {
      *  @return also MILL_ELIMIT, without a message, if `lines` is full */
     int (*read)(const struct settings *settings, const atomic_bool *is_stopped,
                 struct buffer *lines, struct error *e);
-    /** Connect, and add three texts for each column whose values differ between the editions: its
-     *  name, its type, and when they differ (queried_forms.h): "" for always; "key"; or "met
-     * <A><B>" where it meets the type A or B, and with "<>" a value of no known type. The columns
-     * are those of `query`, which may be a lookup's, or of `relation`. Its key is named "#" too,
-     * and each of its columns is also added with "type". NULL: the kind has no setting
-     * `keeps_values`. */
+    /**
+     * Connect, and list the columns of the setting `query` or `relation` whose values differ
+     * between the editions. Each gets three texts: its name, its type, and one of these.
+     *
+     *     ""            it always differs
+     *     "key"         it differs as a key
+     *     "met <A><B>"  ...if it meets the type A or B; "<>" is a value of no known type
+     *     "type"        it need not differ: each column of a relation is listed so, with its type
+     *
+     * Part N of a relation's key is also listed as "#N". Without a key, each column is as "#".
+     * NULL: the kind has no setting `keeps_values`.
+     */
     int (*list_reformed)(const struct settings *settings, struct texts *columns, struct error *e);
 };
 

@@ -84,6 +84,26 @@ local function with_uuids(convert, own)
    end
 end
 
+--- The first edition leaves the key of an event as it is. Most spell a uuid as the server does.
+--- In the first batch, the types are not known yet; then only a key with dashes counts.
+---@param has table<string, string>
+---@param warn fun(text: string)
+---@return function?
+local function watching_uuids(has, warn)
+   if next(has) and not has.uuid then return nil end
+   local has_warned, sign = false, has.uuid and "" or "-"
+   return function(v)
+      if has_warned or type(v) ~= "string" or as_uuid(v) == v then return v end
+      has_warned = v:find(sign, 1, true) ~= nil
+      if has_warned then
+         warn("a key spells a uuid otherwise than PostgreSQL does, so the first edition does not "
+            .. 'find it in a uuid column. Write require "tidemill.v2", or convert the key, such as '
+            .. "with mill.lower")
+      end
+      return v
+   end
+end
+
 -- Times
 
 ---@param text string
@@ -278,12 +298,16 @@ end
 ---@param all tidemill.KeyType of all inputs of a stage
 ---@param own tidemill.KeyType of one input
 ---@param is_v2 boolean
+---@param warn fun(text: string) for a doubt that only a value raises
 ---@return function? convert
 ---@return string? doubt
-function M.converter(all, own, is_v2)
+function M.converter(all, own, is_v2, warn)
    local has, has_array = read_types(all.names)
    local convert = choose(has, (read_types(own.names)))
-   if not is_v2 then return nil, doubt_first_edition(has, convert ~= nil) or find_doubt(has) end
+   if not is_v2 then
+      return own.is_open and watching_uuids(has, warn) or nil,
+         doubt_first_edition(has, convert ~= nil) or find_doubt(has)
+   end
    if has.uuid then convert = with_uuids(convert, own) end
    return has_array and for_elements(convert) or convert, find_doubt(has)
 end
