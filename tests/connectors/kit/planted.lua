@@ -53,6 +53,8 @@ fault("one_mark_for_all", "ledger", "ignores the mark's name, so that outputs sh
 right("chunks", "an HTTP output that sends 100 lines at a time")
 fault("chunk_off_by_one", "chunks", "skips the row after each full request")
 fault("gives_up", "chunks", "tries three times, and then only warns")
+fault("gives_up_on_503", "chunks", "likewise, but raises the errors of the connection")
+fault("drops_after_errors", "chunks", "passes over a batch that has failed three times")
 fault("row_as_pattern", "chunks", "uses the rows as the replacement of a gsub")
 
 right("after_id", "a paged HTTP API with an id cursor")
@@ -332,13 +334,19 @@ end
 -- POST /lines stores each line.
 function kinds.chunks()
    local function post(o, net, body)
-      if not bug "gives_up" then return net.http { url = o.url, body = body } end
+      local request = { url = o.url, body = body }
+      if bug "gives_up_on_503" then request.accept = { 503 } end
+      if not (bug "gives_up" or request.accept) then return net.http(request) end
       for _ = 1, 3 do
-         if pcall(net.http, { url = o.url, body = body }) then return end
+         if request.accept and net.http(request).status ~= 503 then return end
+         if not request.accept and pcall(net.http, request) then return end
       end
       net.warn("failed", "the request failed")
    end
-   local function send(o, rows, _, net)
+   local attempts = {}
+   local function send(o, rows, batch, net)
+      attempts[batch.id] = (attempts[batch.id] or 0) + 1
+      if bug "drops_after_errors" and attempts[batch.id] > 3 then return end
       for i = 1, #rows, bug "chunk_off_by_one" and 101 or 100 do
          local body = table.concat(rows, "\n", i, math.min(i + 99, #rows))
          post(o, net, bug "row_as_pattern" and ("ROWS"):gsub("ROWS", body) or body)

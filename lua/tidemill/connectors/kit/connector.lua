@@ -36,13 +36,13 @@ local SERVER = {
 ---@field index integer of the node in the job
 ---@field tools tidemill.TestTools
 ---@field network function
----@field claim string the verdict that it must reach
 ---@field trial_count integer
 ---@field batches { row: any, key: string?, number: integer }[][] of an output in this trial
 ---@field compare fun(rows: any[]): string[], string[] those that are missing, and too many
 ---@field texts_of fun(rows: any[]): string[]
 ---@field places table<string, integer>? of a source's records in this trial: see pages.places_of
 ---@field trial tidemill.KitTrial? the one that runs
+---@field plain_verdict string? without any fault
 ---@field has_tried_ties boolean?
 ---@field stores any[]?
 ---@field is_refused table<integer, boolean>
@@ -209,34 +209,17 @@ local function try_tie(test, faults, variant)
    return outcome
 end
 
---- Like try, with sparse ids. A fake server that takes an id for an index skips records, but
---- repeats none. So only repeats count.
+--- Like try, with the rows of a variant. The server need not expect them.
 ---@param test tidemill.KitTest
----@param faults table<string, string>
----@param variant tidemill.KitVariant
----@return tidemill.KitOutcome
-local function try_sparse(test, faults, variant)
-   local undo = samples.spread(test.reads)
-   local ok, outcome, role, wanted = pcall(try, test, faults, variant)
-   undo()
-   if not ok then return VOID end
-   local _, surplus = test.compare(role.rows())
-   if not collections.set_of(wanted)[surplus[1] or ""] then return VOID end
-   outcome.why = outcome.why .. "\n" .. variant.advice
-   return outcome
-end
-
---- Like try, with other rows. The server need not expect them.
----@param test tidemill.KitTest
----@param sends any[]?
 ---@param variant tidemill.KitVariant
 ---@return tidemill.KitOutcome? outcome nil if the server has failed, or refused a row
-local function try_rows(test, sends, variant)
-   local own = test.sends
-   test.sends = sends or own
+local function try_rows(test, variant)
+   local own, undo = test.sends, variant.has_sparse_ids and samples.spread(test.reads)
+   test.sends = variant.sends or own
    local ok, outcome, role = pcall(try, test, {}, variant)
    test.sends = own
-   return ok and not (sends and next(role.refused)) and outcome or nil
+   if undo then undo() end
+   return ok and not (variant.sends and next(role.refused)) and outcome or nil
 end
 
 --- Like try, for a variant without faults that looks for one mistake.
@@ -244,17 +227,18 @@ end
 ---@param variant tidemill.KitVariant
 ---@return tidemill.KitOutcome
 local function try_feared(test, variant)
-   local outcome = try_rows(test, variant.sends, variant) or VOID
-   if outcome.verdict ~= variant.fears then return VOID end
-   if variant.control and (try_rows(test, variant.control, variant) or outcome).why then
-      return VOID
+   local outcome = try_rows(test, variant) or VOID
+   if not variant.fears[outcome.verdict] then return VOID end
+   if variant.control and (try_rows(test, variant.control) or outcome).why then return VOID end
+   if not variant.is_remark then
+      outcome.why = outcome.why .. "\n" .. variant.advice
+      return outcome
    end
-   if variant.is_remark then
-      table.insert(test.remarks, ("a row is wrong if %s; %s"):format(variant.says, variant.advice))
-      return VOID
+   if outcome.verdict ~= test.plain_verdict then
+      table.insert(test.remarks, ('the verdict is "%s" if %s; %s'):format(outcome.verdict,
+         variant.says, variant.advice))
    end
-   outcome.why = outcome.why .. "\n" .. variant.advice
-   return outcome
+   return VOID
 end
 
 ---@param test tidemill.KitTest
@@ -263,11 +247,9 @@ end
 ---@return tidemill.KitOutcome
 local function try_any(test, faults, variant)
    if variant and variant.fears then return try_feared(test, variant) end
-   if variant then
-      local run = variant.tie and try_tie or variant.has_sparse_ids and try_sparse or try
-      return (run(test, faults, variant))
-   end
+   if variant then return ((variant.tie and try_tie or try)(test, faults, variant)) end
    local outcome = try(test, faults, variants.PLAIN)
+   test.plain_verdict = test.plain_verdict or outcome.verdict
    if test.trial_count == 1 and outcome.verdict == "at least once" then
       table.insert(test.remarks, "even without a fault, rows are " .. outcome.why)
    end
@@ -313,7 +295,7 @@ end
 ---@return string? err
 local function run(test)
    local use, tools = test.node.connector, test.tools
-   test.claim = test.guarantee or claim_of(use)
+   local claim = test.guarantee or claim_of(use)
    local own = real.open(tools.allowed.net, test.hosts or {})
    test.network = real.open(tools.allowed.net, test.hosts or {})
    test.net = session.new(use, own, { job = test.job, opens_any_database = true }).net
@@ -328,12 +310,12 @@ local function run(test)
    end, test.faults)
    if not ok then return "t:connector: " .. worst end
    local name = ("%s %s"):format(use.role, test.node.name or use.definition.name)
-   if search.RANKS[worst.verdict] <= search.RANKS[test.claim] then
+   if search.RANKS[worst.verdict] <= search.RANKS[claim] then
       tools.note(("%s: %s (%d trial%s)"):format(name, worst.verdict, test.trial_count,
          test.trial_count == 1 and "" or "s"))
       return note_remarks(test, name)
    end
-   return tell_failure(name, test.claim, worst)
+   return tell_failure(name, claim, worst)
 end
 
 ---@param test tidemill.KitTest

@@ -18,12 +18,14 @@ M.ALL = {
    before = { says = "FAILS, and does not reach the server" },
    after = { says = "takes effect, but its ANSWER IS LOST" },
    down = { says = "FAILS, and so do the calls after it: the server is DOWN", is_rare = true },
+   overloaded = { says = "gets STATUS 503, and so do the requests after it", is_rare = true },
    void = { says = "seems to work, but the connection breaks, and the BYTES ARE LOST" },
    busy = { says = "gets STATUS 503", status = 503 },
    moved = status(308), unknown = status(401), limited = status(429), broken = status(500),
    late = { says = "takes effect, but gets STATUS 504", status = 504, takes_effect = true,
       is_rare = true },
    torn = { says = "only HALF OF THE BYTES arrive, and the connection breaks", is_rare = true },
+   last_line = { says = "the LAST LINE is lost, and the connection breaks", is_rare = true },
    silent = { says = "the BYTES ARE LOST, and the connection stays silent", is_rare = true },
    declined = { says = "NO ROOM for it", is_rare = true },
    full = { says = "NO ROOM for it, nor for those after it", is_rare = true },
@@ -41,9 +43,11 @@ end
 
 --- The faults of the network, by the calls that they can strike.
 M.OF_CALLS = {
-   http = { "before", "after", "busy", "unknown", "limited", "broken", "moved", "late", "down" },
+   http = { "before", "after", "busy", "unknown", "limited", "broken", "moved", "late", "down",
+      "overloaded" },
    query = { "before", "after", "down" }, write = { "before", "after", "void", "torn", "down" },
-   connect = { "before", "down" }, start_tls = { "before" }, receive = { "after", "torn" },
+   connect = { "before", "down" }, start_tls = { "before" },
+   receive = { "after", "torn", "last_line" },
 }
 
 --- What a server or a proxy answers in place of the expected page.

@@ -10,7 +10,7 @@ local M = {}
 
 local CALLS_MAX = 10000
 local FAILURES_MAX = 10
-local DOWN_CALLS = 12 -- more than a connector is likely to try by itself
+local DOWN_CALLS, DOWN_FAILURES = 12, 5 -- more than a connector is likely to try by itself
 local RECOVERY_MS = 1000
 local POLL_MS = 20
 local BROKEN = "the test has broken the connection"
@@ -44,7 +44,8 @@ local BROKEN = "the test has broken the connection"
 ---@field has_received boolean?
 ---@field has_left_bytes boolean? in the last read since a source has waited
 ---@field is_full boolean? the server has no room, until the connector has heard of it
----@field down_calls integer? that fail yet, unless the connector fails or has caught up first
+---@field down_calls integer? that fail yet; an outage also ends when a source has caught up
+---@field down_status integer? which requests get meanwhile
 ---@field sockets table<integer, { held: string, is_silent: boolean? }> those that are open
 local Trial = {}
 Trial.__index = Trial
@@ -114,7 +115,8 @@ function Trial:fail(message)
    self:note(message:find(BROKEN, 1, true) and "the connector raises that error"
       or "the connector raises: " .. message:match("[^\n]*"))
    self:pass(self.variant.recovery_ms or RECOVERY_MS)
-   self.failure_count, self.down_calls = self.failure_count + 1, nil
+   self.failure_count = self.failure_count + 1
+   if self.failure_count >= DOWN_FAILURES then self.down_calls = nil end
    if self.failure_count >= FAILURES_MAX and not self:wait() then
       self:give_up("it fails again and again: " .. message)
    end
@@ -201,6 +203,11 @@ function SPECIAL.down(self)
    return self:disconnect()
 end
 
+function SPECIAL.overloaded(self)
+   self.down_calls, self.down_status = DOWN_CALLS, 503
+   return faults.answer(self.down_status)
+end
+
 function SPECIAL.silent(self, event)
    self.sockets[event.request.socket].is_silent = true
    return true
@@ -211,7 +218,8 @@ function SPECIAL.torn(self, event, act)
    local request, result = event.request, true
    if event.name == "receive" then
       result = self:ask(act, event.name, request)
-      result = result and result:sub(1, math.ceil(#result / 2))
+      local line_end = event.fault == "last_line" and result and result:find("\n[^\n]+\n?$")
+      result = result and result:sub(1, line_end or math.ceil(#result / 2))
    else
       local half = request.bytes:sub(1, math.floor(#request.bytes / 2))
       pcall(act, "write", { socket = request.socket, bytes = half })
@@ -220,6 +228,8 @@ function SPECIAL.torn(self, event, act)
    self:disconnect()
    return result
 end
+
+SPECIAL.last_line = SPECIAL.torn
 
 --- Add the faults that a call can have, whatever its result is.
 ---@param possible string[]
@@ -346,14 +356,20 @@ function Trial:receive(socket, bytes, timeout)
    return self:take_piece(socket)
 end
 
---- Whether a call fails because the server is still down.
----@param name string
+---@param name string of a call
 ---@return boolean
 function Trial:is_down(name)
-   if not (self.down_calls and faults.OF_CALLS[name]) then return false end
+   if self.down_status and name ~= "http" then return false end
+   return self.down_calls ~= nil and faults.OF_CALLS[name] ~= nil
+end
+
+--- Answer a call during an outage.
+---@param name string
+---@return any result, string? err
+function Trial:stay_down(name)
    self.down_calls = self.down_calls > 1 and self.down_calls - 1 or nil
    self:note(name .. " fails")
-   return true
+   return self.down_status and faults.answer(self.down_status), BROKEN
 end
 
 --- A call that a fault can strike.
@@ -364,7 +380,7 @@ function Trial:reach(name, request)
    local socket = self.sockets[request.socket]
    if request.socket and not socket then return nil, BROKEN end
    if socket and socket.is_silent then return self:stay_silent(name, request) end
-   if self:is_down(name) then return nil, BROKEN end
+   if self:is_down(name) then return self:stay_down(name) end
    local result, err = self:point(name, request, self.role.calls[name] or self.backend)
    if name == "connect" and result then self.sockets[result] = { held = "" } end
    if name == "receive" and result then return (self:receive(socket, result, request.timeout)) end
@@ -382,10 +398,10 @@ function Trial:run(role, load)
       local ok, err = coroutine.resume(self.life, load(), call)
       if not ok then error(err, 0) end
       self:disconnect()
-      self:pass(self.variant.recovery_ms or RECOVERY_MS)
       local ending = self.ending
       self.ending, self.deadline = nil, nil
       local is_killed = ending == "kill" or ending == "cut"
+      self:pass(is_killed and self.variant.recovery_ms or RECOVERY_MS)
       if is_killed then role.restart(ending == "cut") end
    until not is_killed or self.mistake
 end

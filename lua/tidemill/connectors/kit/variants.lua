@@ -1,6 +1,7 @@
 --- Other ways to run a test, which a job meets without any fault. Pure.
 local pages = require "tidemill.connectors.kit.pages"
 local samples = require "tidemill.connectors.kit.samples"
+local set_of = require("tidemill.values.collections").set_of
 
 local M = {}
 
@@ -13,14 +14,18 @@ local M = {}
 ---@field recovery_ms number? after a failure or a kill
 ---@field has_sparse_ids boolean? in `reads`
 ---@field sends any[]? instead of the test's
----@field control any[]? a few rows like these; the variant counts only if they arrive
+---@field control tidemill.KitVariant? the variant counts only if all rows arrive once in this one
 ---@field is_remark boolean? the fake server may be at fault, so the test does not fail
 ---@field tie integer? this record of `reads` has the time of the one before it
 ---@field commits_late boolean? each call of send takes effect again after it has succeeded
 ---@field has_neighbour boolean? an output with another name has sent its first batch before
----@field fears string? the only verdict that counts: a fake server need not expect this variant
+---@field fears table<string, true>? the verdicts that count: a fake need not expect this variant
 ---@field advice string? for a connector that gets that verdict
 
+local LOSS, REPEAT, WRONG = set_of { "loses rows" }, set_of { "at least once" },
+   set_of { "has wrong rows" }
+local LOSS_OR_REPEAT = set_of { "loses rows", "at least once" }
+local ANY_FAILURE = set_of { "loses rows", "at least once", "gets stuck" }
 local TIES_MAX = 8
 local MANY_ROWS = 1200 -- more than the usual limits of a request
 local PIECE_BYTES = 7
@@ -43,19 +48,22 @@ local function add_sending(all, test, use)
    end
    if use.definition.read_mark then
       all[#all + 1] = { says = "each call of send TAKES EFFECT AGAIN, after its retry",
-         faults = "none", commits_late = true, fears = "at least once",
+         faults = "none", commits_late = true, fears = REPEAT,
          advice = "compare the stored mark with batch.previous_mark in the same transaction" }
       all[#all + 1] = { says = "ANOTHER OUTPUT of the job stores its mark on this server",
-         faults = "none", has_neighbour = true, fears = "loses rows",
+         faults = "none", has_neighbour = true, fears = LOSS,
          advice = "store a mark for each name that put_mark, read_mark and batch.name give" }
    end
    local replaces = use.definition.key or use.definition.effect == "replaces"
    if not (replaces or test.stores or test.is_refused[1]) then
-      local sends = { unpack(test.sends) }
-      sends[#sends + 1] = sends[1]
-      all[#all + 1] = { says = "the first row comes TWICE", faults = "none", sends = sends,
-         fears = "loses rows", advice = "tell equal rows apart by batch:row_id(i), or give the "
-            .. "connector a function key if they are one row to the target" }
+      local first, all_and_first = test.sends[1], { unpack(test.sends) }
+      table.insert(all_and_first, first)
+      for i, sends in ipairs { all_and_first, { first, first } } do
+         all[#all + 1] = { says = "the first row comes TWICE", faults = "none", sends = sends,
+            rows_max = i == 2 and 1 or nil, fears = LOSS, advice = "tell equal rows apart by "
+               .. "batch:row_id(i), or give the connector a function key if they are one row to "
+               .. "the target" }
+      end
    end
 end
 
@@ -63,34 +71,33 @@ end
 ---@param all tidemill.KitVariant[]
 ---@param test tidemill.KitTest
 local function add_faked(all, test)
-   if test.claim == "exactly once" then
-      all[#all + 1] = { says = "the job goes on only A DAY LATER", faults = "all",
-         recovery_ms = DAY_MS }
-   end
+   all[#all + 1] = { says = "the job goes on only A DAY LATER", faults = "all",
+      recovery_ms = DAY_MS }
    if test.stores or next(test.is_refused) then return end
    local many, hard = samples.multiply(test.sends, MANY_ROWS), samples.harden(test.sends)
    if many then
       all[#all + 1] = { says = ("one batch has %d ROWS"):format(#many), faults = "none",
-         is_one_batch = true, sends = many, control = { many[1], many[2], many[#many] },
-         fears = "loses rows", advice = "check how the rows of a large call are split" }
+         is_one_batch = true, sends = many, fears = LOSS_OR_REPEAT,
+         control = { says = "", faults = "none", sends = many, rows_max = 2 },
+         advice = "check how the rows of a large call are split" }
    end
    if hard then
       all[#all + 1] = { says = "a text ends with" .. samples.HARD_TEXT, faults = "none",
-         sends = hard, fears = "has wrong rows", is_remark = true,
+         sends = hard, fears = WRONG, is_remark = true,
          advice = "check how the connector escapes it, and how the fake server reads it" }
    end
 end
 
 --- Add the variants of a source.
 ---@param all tidemill.KitVariant[]
----@param test tidemill.KitTest
+---@param reads any[]
 ---@param first tidemill.KitTrial
-local function add_reading(all, test, first)
-   local reads = assert(test.reads)
-   if test.claim == "exactly once" and not first.is_real and samples.are_dense(reads) then
-      all[#all + 1] = { says = "the ids have GAPS, and pass from two digits to three",
-         faults = "none", has_sparse_ids = true,
-         advice = "go on from the last id, and compare ids as numbers" }
+local function add_reading(all, reads, first)
+   if not first.is_real and samples.are_dense(reads) then
+      all[#all + 1] = { says = "the ids have gaps, and pass from two digits to three",
+         faults = "none", has_sparse_ids = true, fears = ANY_FAILURE, is_remark = true,
+         advice = "check that neither the connector nor the fake server takes an id for a count or "
+            .. "a text" }
    end
    local names = pages.times_of(reads)
    for i = 2, names[1] and math.min(#reads, TIES_MAX) or 0 do
@@ -119,7 +126,7 @@ function M.after(test, first, use)
       all[#all + 1] = { says = "the server's bytes come IN PIECES that end within a message",
          faults = "none", piece_size = size_across }
    end
-   if test.reads then add_reading(all, test, first) end
+   if test.reads then add_reading(all, test.reads, first) end
    return all
 end
 
