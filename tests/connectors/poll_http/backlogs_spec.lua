@@ -53,3 +53,15 @@ it("each record comes once, however the API behaves", function()
    local seeds = os.getenv("BACKLOG_SEEDS") or "37 242 268 269 881"
    simulation.check_seeds(seeds, simulation.run_backlog)
 end)
+
+it("a job that has caught up does not read all again, however full its position is", function()
+   local list = {}
+   local run = simulation.run_of_list({ key = "id", overlap = "1h" }, list, 100)
+   local pass = run.api.pass
+   function run.api.pass(api, ms)
+      pass(api, ms)
+      grow(list, ms >= 10000 and 120 or 0, api.now)
+   end
+   run:live(run.api.now + 250000)
+   assert(#run.records > 2800 and run.api.requests < 100, run.api.requests)
+end)

@@ -25,6 +25,17 @@ function World:add(count)
    self.made = self.made + count
 end
 
+--- The records come at once, after the job has caught up with a few others.
+function World:add_later(count)
+   local api = self.run.api
+   local pass, due = api.pass, api.now + 25000
+   self:add(30)
+   function api.pass(_, ms)
+      pass(api, ms)
+      if api.now > due and self.made == 30 then self:add(count) end
+   end
+end
+
 --- @param at counts from the first record that the API lists
 function World:delete(at, count)
    local list = self.list
@@ -42,7 +53,8 @@ end
 
 function World:live() self.run:live(self.run.api.now + 40000) end
 
-function World:check()
+--- @param warning the one that is due
+function World:check(warning)
    local counts, lost, repeated = {}, 0, 0
    self:live()
    self:live()
@@ -51,7 +63,10 @@ function World:check()
    end
    for _, text in ipairs(self.list) do lost = lost + (counts[text] and 0 or 1) end
    local warnings = self.run.warnings
-   warnings.short_overlaps = nil
+   assert(not warning or warnings[warning], warning)
+   if self.may_expire then warnings.expired_pages = nil end
+   self.has_short_overlaps = warnings.short_overlaps
+   warnings.short_overlaps, warnings[warning or ""] = nil, nil
    -- Without names, one record that has gone and one that was hidden look like a change.
    if self.kind == KINDS["no names"] and (warnings.shifted_pages or ""):find("set key") then
       warnings.shifted_pages = nil
@@ -80,12 +95,7 @@ for name, kind in pairs(KINDS) do
       end)
 
       case("a job that has caught up checks the first pages too", function(world)
-         world:add(30)
-         local pass, due = world.run.api.pass, world.run.api.now + 25000
-         function world.run.api.pass(api, ms)
-            pass(api, ms)
-            if api.now > due and world.made == 30 then world:add(COUNT) end
-         end
+         world:add_later(COUNT)
          world:before(3 * SIZE, function() world:delete(100, 1) end)
       end)
 
@@ -105,6 +115,7 @@ for name, kind in pairs(KINDS) do
       case("it finds its place after the links have expired", function(world)
          world:add(COUNT)
          world:before(3600, function() world.list.era = 1 end)
+         world.may_expire = true
       end)
    end
 end
@@ -142,7 +153,7 @@ it("a record that is listed twice is no trail", function()
    world:check()
 end)
 
-it("tokens that can be used only once lead to no search", function()
+it("tokens that can be used only once lead to a warning, and no search", function()
    local world, used = new_world(KINDS.ids, true), {}
    world:add(COUNT)
    local answer = world.run.api.answer
@@ -152,7 +163,7 @@ it("tokens that can be used only once lead to no search", function()
       used[url] = true
       return answer(api, url)
    end
-   world:check()
+   world:check "shifted_pages"
 end)
 
 it("says so if all records near its place are gone", function()
@@ -162,4 +173,116 @@ it("says so if all records near its place are gone", function()
    world:live()
    assert.matches("may be missed", world.run.warnings.shifted_pages)
    assert.equal(world.list[#world.list], world.run.records[#world.run.records])
+end)
+
+it("a search goes on after errors", function()
+   local world = new_world(KINDS.ids, true, 100)
+   world:add(COUNT)
+   world:before(4000, function() world.list.era = 1 end)
+   local answer = world.run.api.answer
+   function world.run.api.answer(api, url)
+      local status, headers, body = answer(api, url)
+      return api.requests % 15 == 0 and 429 or status, headers, body
+   end
+   world:check()
+end)
+
+it("a known record that slips through a later pass does not come again", function()
+   local world = new_world(KINDS.ids, false)
+   world:add(COUNT)
+   local pass = world.run.api.pass
+   function world.run.api.pass(api, ms)
+      pass(api, ms)
+      if #world.run.records < COUNT or ms < 10000 or world.list.era then return end
+      world.list.era = 1
+      world:before(COUNT - 1000, function()
+         world:delete(10, 1)
+         world:add(5)
+      end)
+   end
+   world:check "expired_pages"
+   assert.is_nil(world.has_short_overlaps)
+end)
+
+it("nor does one that slips when a backlog is begun again", function()
+   local world = new_world(KINDS.ids, true)
+   world:add_later(COUNT)
+   world:before(1800, function()
+      world:before(1000, function() world:delete(10, 1) end)
+   end)
+   world:check()
+end)
+
+it("an id that records share is no name", function()
+   local world = new_world({ format = '{"id":"sensor","n":%d,"time":%d}' }, false)
+   world:add(COUNT)
+   world:before(3600, function() world:delete(10, 1) end)
+   world:check()
+   world:add(3 * SIZE)
+   world:check()
+end)
+
+it("a field that differs in each answer repeats nothing", function()
+   for _, is_falling in ipairs { false, true } do
+      local world, answers = new_world(KINDS.ids, is_falling), 0
+      world:add(COUNT)
+      function world.list.on_request()
+         answers = answers + 1
+         for n = 600, COUNT - 600, 100 do
+            world.list[n] = ('{"id":"u%d","time":%d,"url":%d}'):format(-n, 1.7e9 + n, answers)
+         end
+      end
+      world:live()
+      assert.same({ COUNT }, { #world.run.records, world.run.warnings.shifted_pages })
+   end
+end)
+
+it("long links leave room in the position", function()
+   local world = new_world(KINDS.ids, false, 100)
+   local answer = world.run.api.answer
+   function world.run.api.answer(api, url)
+      local status, headers, body = answer(api, url)
+      headers.link = headers.link and headers.link:gsub(">", "&x=" .. ("x"):rep(2000) .. ">")
+      return status, headers, body
+   end
+   world:add(COUNT)
+   world:check()
+end)
+
+it("the small pages at the end of a feed lead to no search", function()
+   local api, heads
+   api = simulation.played_api({ key = "id" }, function(path)
+      local at, texts = tonumber(path:match("after=(%d+)") or 0), {}
+      heads, api.now = (heads or 0) + (at == 0 and 1 or 0), api.now + 200
+      for n = at + 1, math.min(at + SIZE, COUNT + (api.now - 1.8e12) / 400) do
+         texts[#texts + 1] = ('{"id":%d}'):format(n)
+      end
+      return "[" .. table.concat(texts, ",") .. "]",
+         { link = ("<?after=%d&r=%d>; rel=next"):format(at + #texts, api.requests) }
+   end)
+   local run = simulation.new(api)
+   run:live(api.now + 30000)
+   assert(#run.records > COUNT and heads < 8, heads)
+end)
+
+it("goes on if the record is deleted whose id leads to the next page", function()
+   for _, sign in ipairs { 1, -1 } do
+      local ids = {}
+      for n = 1, COUNT do ids[n] = n end
+      local function name(n) return "u" .. n * 7919 % 10007 end
+      local options = { cursor = "id", parameter = "after" }
+      local run = simulation.new(simulation.played_api(options, function(path)
+         local after, at, texts = path:match("after=(%w+)"), nil, {}
+         if after == name(3600) and ids[3600] == 3600 then table.remove(ids, 3600) end
+         for i, n in ipairs(ids) do at = name(n) == after and i or at end
+         if after and not at then return nil end
+         for i = (at or 0) + 1, math.min((at or 0) + SIZE, #ids) do
+            texts[#texts + 1] =
+               ('{"id":"%s","created":%d}'):format(name(ids[i]), 1.7e9 + sign * ids[i])
+         end
+         return "[" .. table.concat(texts, ",") .. "]"
+      end))
+      run:live(run.api.now + 40000)
+      assert.same({ COUNT, {} }, { #run.records, run.warnings })
+   end
 end)

@@ -122,6 +122,7 @@ function Run:judge_warnings()
          and (api.size >= 10 or api.is_unreadable),
       unordered_pages = api.is_by_creation and not api.options.next
          or not api.has_times and api.paging ~= "id" and #api.rows > 2000,
+      expired_pages = api.tokens_expire,
       short_overlaps = api.has_backlog,
       changed_last_rows = api.rows[1] and api.rows[1].is_deleted, -- it was the only record
    }

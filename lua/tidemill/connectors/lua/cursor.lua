@@ -48,6 +48,7 @@ local M = {}
 ---@field ms number when it was first seen
 ---@field number integer orders entries of one rank
 ---@field is_met boolean? in this pass
+---@field is_lifted boolean? its rank was raised, although it has not been met since
 ---@field item tidemill.CursorItem? until it is known whether fields are restless
 
 ---@class tidemill.Cursor
@@ -378,6 +379,7 @@ function Cursor:take(item, now)
       enter(self.by.version, item.version, entry)
    end
    entry.digest, entry.rank, entry.place, entry.is_met = item.digest, item.rank, item.place, true
+   entry.is_lifted = nil
    entry.item = is_kept and { text = item.text, salt = item.salt } or nil
    local is_new = not item.entry
    item.entry = entry
@@ -387,9 +389,11 @@ end
 --- Make room in the middle of a pass: forget the lowest entries that it has met. The floor rises
 --- above them when the pass ends.
 ---@param page tidemill.CursorItem[] stays if there is room, since the next page may repeat it
+---@param bytes integer? of the position that are needed for something else, if they can be had
 ---@return boolean has_room
-function Cursor:shed(page)
-   local excess, spared, gone = #self.entries - M.ENTRIES_MAX, {}, {}
+function Cursor:shed(page, bytes)
+   local reserve = math.ceil((bytes or 0) / (2 * digest.SIZE))
+   local excess, spared, gone = #self.entries + reserve - M.ENTRIES_MAX, {}, {}
    if excess <= 0 then return true end
    excess = excess + M.ENTRIES_MAX / 10
    for i = math.max(#page - M.ENTRIES_MAX / 6, 1), #page do spared[page[i].entry or NONE] = true end
@@ -399,7 +403,7 @@ function Cursor:shed(page)
          if entry.rank > (self.ceiling or LOWEST).rank then self.ceiling = mark_of(entry) end
       end
    end
-   local lacks_room = excess > M.ENTRIES_MAX / 10
+   local lacks_room = excess > reserve + M.ENTRIES_MAX / 10
    self:filter(function(entry) return not gone[entry] and (entry.is_met or not lacks_room) end)
    return #self.entries <= M.ENTRIES_MAX
 end
@@ -475,9 +479,16 @@ function Cursor:abandon()
    for _, entry in ipairs(self.entries) do entry.is_met = false end
 end
 
+--- Whether the end of this pass will forget entries for lack of room.
+---@return boolean
+function Cursor:must_forget()
+   return self.ceiling ~= nil or #self.entries > M.ENTRIES_BETWEEN_PASSES
+end
+
 --- End a pass, and leave room for the next.
----@return boolean is_whole false if it had to forget entries that were not settled
-function Cursor:finish()
+---@param began_ms number? if the pass began at the floor
+---@return boolean is_whole false if it had to forget entries among which a record may yet appear
+function Cursor:finish(began_ms)
    local ceiling, is_whole = self.ceiling, self.ceiling == nil
    self.ceiling = nil
    self:raise(ceiling)
@@ -485,7 +496,7 @@ function Cursor:finish()
    local entries = #self.entries > M.ENTRIES_BETWEEN_PASSES and self:sorted() or NONE
    for i = #entries - M.ENTRIES_BETWEEN_PASSES, 1, -1 do
       if entries[i].place ~= nil then
-         is_whole = is_whole and self:is_settled(entries[i])
+         is_whole = is_whole and self:is_ripe(entries[i].ms, began_ms or self.settled_ms)
          self:raise(mark_of(entries[i]))
          break
       end

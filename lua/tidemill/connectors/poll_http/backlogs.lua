@@ -1,7 +1,8 @@
 --- A *backlog* is more new records than the position can remember. Its pass forgets records that
---- are not settled, so no later pass can check them. Instead it waits until late records have
---- appeared, and checks each page as it goes (seams.lua).
+--- are not settled, so no later pass can check them. Instead it begins again, at a start once
+--- late records have appeared, and then checks each page as it goes (seams.lua).
 local by_value = require "tidemill.connectors.poll_http.by_value"
+local cursor = require "tidemill.connectors.lua.cursor"
 local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
@@ -14,6 +15,17 @@ local BACKLOG = "more records are new than the position can remember, so it wait
 local function can_begin_again(s, items)
    if s.api.order == "rising" then return true end
    return (s.cursor.entries[1] or items[1].place) ~= nil and not s.cursor.ceiling
+end
+
+--- A job that has caught up may be short of room at each poll. It checks a pass's records in the
+--- next ones, unless that pass alone has too many.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] matched
+---@return boolean
+local function is_backlog(s, items)
+   local is_small = (s.pass.news or 0) + #items <= cursor.ENTRIES_BETWEEN_PASSES
+   if not items[1] or s.has_caught_up and is_small then return false end
+   return s.cursor:would_overflow(items)
 end
 
 --- Whether a record may yet appear among those of a backlog. `overlap` after the pass began, all
@@ -32,8 +44,9 @@ end
 ---@return boolean is_postponed
 function M.postpone(s, items)
    local pass, c = assert(s.pass), s.cursor
-   if pass.backlog_ms or not items[1] then return false end
-   if not (can_begin_again(s, items) and c:would_overflow(items)) then return false end
+   if pass.backlog_ms or not (is_backlog(s, items) and can_begin_again(s, items)) then
+      return false
+   end
    local waits = must_wait(s, items)
    if not (waits or pass.is_linked) then return false end
    if s.api.order == "rising" then c:finish() else c:abandon() end -- older ones may be unread

@@ -3,9 +3,8 @@
 ---
 --- If the oldest come first, a pass goes from a recent page to the end. If the newest come first,
 --- it goes from the first page, the *head*, to records that are known.
-local json_text = require "tidemill.connectors.lua.json_text"
+local identity = require "tidemill.connectors.poll_http.identity"
 local order = require "tidemill.connectors.poll_http.order"
-local scale = require "tidemill.connectors.poll_http.scale"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
@@ -62,72 +61,7 @@ function M.begin(s, pass)
    pass.must_check_head = pass.is_thorough or not api.order
 end
 
---- The name of a field that tells when a record was last changed.
----@param text string
----@return string?
-local function find_change_time(text)
-   for name, json in pairs(json_text.members(text)) do
-      if scale.is_of_change(name) and scale.time(json_text.plain(json) or "") then return name end
-   end
-   return nil
-end
-
---- How the records of a page are told apart. A record that has changed is a new version if it has
---- a time of change, or if the API is a feed that never ends. Without a key it is also one on the
---- page that is polled.
----@param s tidemill.PolledApi
----@param page tidemill.PageAnswer
----@param request tidemill.PageRequest
----@return { changed_at: string?, has_versions: boolean?, is_polled: boolean? }
-local function rules_of(s, page, request)
-   if s.o.cursor then return {} end
-   local api, changed_at = s.api, find_change_time(page.records[1] or "")
-   local is_polled = not page.next
-   if api.order == "falling" then is_polled = not request.page end
-   return {
-      changed_at = not s.is_adopting and changed_at or nil, is_polled = is_polled,
-      has_versions = changed_at ~= nil or not api.has_end and api.has_links,
-   }
-end
-
----@param s tidemill.PolledApi
----@param rules table
----@param text string
----@param value string of the cursor, or ""
----@return tidemill.CursorItem item without a rank and a place
-local function item_of(s, rules, text, value)
-   local key = s.o.key and json_text.field(text, s.o.key)
-   local name = key or json_text.field(text, "id")
-   local item = { text = text, salt = value, has_key = key ~= nil }
-   item.is_plain = rules.is_polled and not key
-   if name then
-      item.id = name .. " " .. value
-      item.changed_at = rules.changed_at and json_text.scalar(text, rules.changed_at)
-      item.is_fixed = not (rules.has_versions or item.is_plain)
-   elseif s.o.cursor then
-      item.id = " " .. value
-   else
-      item.may_be_twin = s.api.order ~= "falling"
-   end
-   return item
-end
-
----@param s tidemill.PolledApi
----@param page tidemill.PageAnswer
----@param request tidemill.PageRequest
----@return tidemill.CursorItem[]
-function M.items(s, page, request)
-   local items, rules = {}, rules_of(s, page, request)
-   local values = s.o.cursor and s:values_of(page) or {}
-   for i, text in ipairs(page.records) do
-      items[i] = item_of(s, rules, text, values[i] or "")
-      items[i].place = s.api.order == "falling" and "" or s:goes_by_id() and values[i]
-         or page.next and page.next.page
-   end
-   return items
-end
-
-M.check = order.check
+M.items, M.check = identity.items, order.check
 
 -- --- the records ---
 
@@ -188,6 +122,43 @@ local function pass_over_changes(s, pass, items)
    if s.api.order == "falling" and has_anchor(s, items, false) then pass.is_past_anchor = true end
 end
 
+--- Whether a record has changed since an earlier pass, in a list where that is no new version.
+---@param api table
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_edited(api, item)
+   if not item.earlier or item.earlier.is_met or item.is_plain then return false end
+   return not item.changed_at or api.has_edits_in_place == true
+end
+
+--- A backlog is begun again before the end of its list has shown that it is no feed. But in a feed,
+--- a new version comes after the known records, and not in the place of the old one.
+---@param api table
+---@param items tidemill.CursorItem[]
+local function pass_over_edits(api, items)
+   local last_known, has_new = 0, false
+   for i, item in ipairs(items) do
+      if item.entry then last_known = i end
+      has_new = has_new or not (item.entry or item.earlier)
+   end
+   for i = 1, last_known > 0 and not has_new and #items or last_known do
+      local item = items[i]
+      if is_edited(api, item) then item.entry = item.earlier end
+   end
+end
+
+--- Note the lowest of the earlier ranks that a pass from the head has come to.
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+local function note_depth(pass, items)
+   for _, item in ipairs(items) do
+      local entry = item.entry
+      if entry and not entry.is_met and entry.rank <= (pass.depth or entry.rank) then
+         pass.depth = entry.rank
+      end
+   end
+end
+
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
@@ -199,6 +170,7 @@ local function rank_from_head(s, pass, items)
       item.rank = ("%012d%09d"):format(pass.number, INDEX_MAX - pass.index - i)
       if item.entry then last_known = i end
    end
+   note_depth(pass, items)
    local is_at_anchor = has_anchor(s, items, reads_all)
    if last then
       pass.ends_with_new = reads_all and not last.entry
@@ -282,6 +254,7 @@ end
 function M.forgotten(s, pass, items)
    local api, first_known = s.api, nil
    if pass.is_sweep then pass_over_changes(s, pass, items) end
+   if pass.backlog_ms then pass_over_edits(api, items) end
    if api.order == "falling" then
       note_nameless_behind(s.met, items)
       return rank_from_head(s, pass, items)
@@ -347,7 +320,8 @@ end
 ---@return boolean can_seek
 function M.seek(s, pass)
    if pass.is_seeking or s.api.order == "falling" or not s.cursor.entries[1] then return false end
-   pass.request, pass.is_seeking, pass.from, pass.is_whole = {}, s.cursor.floor ~= nil, nil, true
+   local has_forgotten = (s.cursor.floor or s.cursor.ceiling) ~= nil
+   pass.request, pass.is_seeking, pass.from, pass.is_whole = {}, has_forgotten, nil, true
    pass.is_at_tip, s.api.tip = nil, nil
    return true
 end
@@ -365,6 +339,23 @@ local function have_records_left(s, pass)
       end
    end
    return have_left
+end
+
+--- A record that has slipped between two pages keeps its earlier rank, so it would be forgotten
+--- first, although it is above the floor. Rank it highest instead; only once, as it may be deleted.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+local function lift_skipped(s, pass)
+   local c, is_falling = s.cursor, s.api.order == "falling"
+   if pass.pages < 2 or not c:must_forget() then return end
+   local top = c:sorted()[#c.entries]
+   for _, entry in ipairs(c.entries) do
+      local is_passed = is_falling and entry.rank >= (pass.depth or "~")
+         or not is_falling and entry.rank > (pass.from or "")
+      if is_passed and not (entry.is_met or entry.is_lifted) then
+         entry.rank, entry.place, entry.is_lifted = top.rank, top.place, true
+      end
+   end
 end
 
 --- A new record among old ones may be a new version of one that has left.
@@ -418,6 +409,7 @@ function M.finish(s, pass)
    end
    local have_left = s.api.order ~= "falling" and not pass.is_at_tip and have_records_left(s, pass)
    check_growth(s, pass, have_left)
+   lift_skipped(s, pass)
    sweeps.check_end(s, pass)
    s.must_look_back = have_left and not pass.is_whole
    if not (pass.from or pass.is_over or pass.is_at_tip) then sweeps.finish(s, pass) end

@@ -28,10 +28,11 @@ local M = {}
 ---@field is_confirmed boolean? it reads the data of the position (reunion.lua)
 ---@field is_heard boolean? a hearing has decided that (hearing.lua)
 ---@field head tidemill.Witness[]? of its first pages, if the newest come first (reunion.lua)
----@field is_linked boolean? an answer has named a next page
+---@field is_linked boolean? it has followed a link or a token
 ---@field trail tidemill.Trail? (seams.lua)
 ---@field has_lost_trail boolean?
 ---@field pages integer
+---@field news integer? how many records it has given
 ---@field [string] any
 
 ---@class tidemill.PolledApi
@@ -51,13 +52,13 @@ local M = {}
 ---@field must_look_back boolean? the next pass is thorough
 ---@field needs_hearing boolean? the server may have other data; this object must not go on
 ---@field may_miss_known boolean? a pass without new records needs no hearing
+---@field has_advanced boolean? since the last position
 ---@field has_caught_up boolean? since the start
 ---@field package new string[] records that are not given yet
 ---@field package new_bytes integer
 ---@field package given_ms number
 ---@field package given_text string? what the position said of the API and the floor
 ---@field package given_witnesses string
----@field package has_advanced boolean? since the last position
 ---@field package doubted_ms number?
 local Polled = {}
 Polled.__index = Polled
@@ -68,6 +69,8 @@ local GIVE_MS = 1000
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
 local WITNESSES_MS = 60000 -- how often a position is stored only for its witnesses
+local EXPIRED = "the API refuses the stored page, so it looks for its last records from the first "
+   .. "page on; to save those requests, page by a cursor"
 
 -- --- the position ---
 
@@ -286,6 +289,7 @@ function Polled:go_back()
    local pass, c = assert(self.pass), self.cursor
    local way, is_rising = self:way(), self.api.order == "rising"
    if way == by_page and by_page.seek(self, pass) then
+      self.net.warn("expired_pages", EXPIRED)
       c:finish()
       return true
    end
@@ -350,7 +354,7 @@ function Polled:take(items)
          self.new_bytes = self.new_bytes + #item.text
       end
    end
-   assert(c:shed(items))
+   assert(c:shed(items, seams.size_of(pass)))
    pass.has_met_new, self.api.given = pass.has_met_new or news > 0, self.api.given + news
    reunion.note(self, items)
    if pass.has_met_new and (self.api.order ~= "falling" or pass.is_first) then
@@ -424,14 +428,12 @@ end
 ---@param news integer
 function Polled:advance(page, items, news)
    local pass = assert(self.pass)
-   pass.pages, self.has_advanced = pass.pages + 1, true
+   pass.pages, pass.news, self.has_advanced = pass.pages + 1, (pass.news or 0) + news, true
    local request = self:way().next(self, pass, page, items)
-   if request and request.page then pass.is_linked = true end
-   if page.records[1] then seams.note(self, pass, items, news) end
    self:check_circle(request)
    request = rests.choose(self, request, page, news)
    if request then
-      pass.request = request
+      pass.request, pass.is_linked = request, pass.is_linked or request.page ~= nil
       return
    end
    if not page.next and items[1] then self.api.has_end = self.api.has_links end
@@ -453,7 +455,8 @@ function Polled:step()
    end
    local news = self:take(items)
    self:repeat_status(page, news)
-   self:advance(page, items, news)
+   if all[1] then seams.note(self, pass, page, all, news) end
+   self:advance(page, all, news)
 end
 
 ---@package
@@ -464,7 +467,9 @@ function Polled:finish()
    reunion.keep(self, pass)
    self:way().finish(self, pass)
    self.pass, self.is_adopting = nil, false
-   if not c:finish() then backlogs.warn_of_forgetting(self, pass) end
+   if not c:finish(pass.is_whole and pass.began_ms or nil) then
+      backlogs.warn_of_forgetting(self, pass)
+   end
 end
 
 --- Read pages to the end of a pass. What was read before a failure is kept.

@@ -29,7 +29,7 @@ local function count_page(s, count, news)
    local pass, api = assert(s.pass), s.api
    local is_small = 2 * count < api.largest or count < s:least_size()
    if not is_small and pass.small > 0 and not api.has_end then api.has_holes = true end
-   pass.empty = count == 0 and pass.empty + 1 or 0
+   pass.empty = (count == 0 or is_small and pass.is_seeking) and pass.empty + 1 or 0
    pass.small = is_small and pass.small + math.min(news, 1) or 0
    return is_small
 end

@@ -20,7 +20,7 @@ function M.name_of(item) return item.digest ~= digest.UNKNOWN and item.digest or
 ---@param o table
 ---@param item tidemill.CursorItem
 ---@return string?
-local function key_of(o, item)
+function M.key_of(o, item)
    local value = json_text.field(item.text, o.key or "id")
    return value and digest.of(value)
 end
@@ -44,7 +44,7 @@ end
 function M.witness_of(o, item)
    local own = { id = true, [o.cursor or ""] = true, [o.key or ""] = true }
    local witness = witnesses.make(item.text, M.name_of(item), own)
-   witness.key, witness.value = key_of(o, item), o.cursor and item.salt or item.changed_at
+   witness.key, witness.value = M.key_of(o, item), o.cursor and item.salt or item.changed_at
    witness.birth = M.birth_of(item.text)
    return witness
 end
@@ -67,7 +67,7 @@ end
 function M.find(s, items, found, guesses)
    local may_move = s.o.cursor and s.o.cursor ~= (s.o.key or "id")
    for _, item in ipairs(items) do
-      local place, key = M.name_of(item), may_move and key_of(s.o, item)
+      local place, key = M.name_of(item), may_move and M.key_of(s.o, item)
       for i, witness in ipairs(s.witnesses) do
          if witness.place == place and is_guess(s, witness, item) then
             guesses[i] = item

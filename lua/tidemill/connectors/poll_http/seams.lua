@@ -2,38 +2,43 @@
 --- offset. Then a deletion moves a record back to the page that was just read, and new records in
 --- front move forgotten ones on to the next page.
 ---
---- So a pass keeps a *trail*: the names of its last records. Before it takes a page, it reads the
+--- So a pass keeps a *trail*: digests of its last records. Before it takes a page, it reads the
 --- previous one again. If neither has the trail, it searches for that from the first page.
 local answers = require "tidemill.connectors.poll_http.answers"
 local digest = require "tidemill.connectors.lua.digest"
-local json_text = require "tidemill.connectors.lua.json_text"
+local reunion = require "tidemill.connectors.poll_http.reunion"
 
 local M = {}
 
 ---@class tidemill.Trail
----@field names string digests, in the order of the list
+---@field marks string in the order of the list
 ---@field request tidemill.PageRequest? that got the previous page
 ---@field ms number when that was read
 ---@field has_news boolean? it had new records
 ---@field resume tidemill.PageRequest? during a search: where the pass was
 ---@field searches integer since the trail last grew
----@field empty integer pages in a row, during a search
+---@field small integer pages in a row, during a search
 
-local NAMES_MAX = 500
+local MARKS_MAX = 500
 local SEARCHES_MAX = 3
 local TOKEN_LIFE_MS_MIN = 10000 -- one that is refused sooner can only be used once
 local NONE = {}
+local SEARCH = "the pages have shifted, so it looks for its last records from the first page on"
 
+--- By what the trail knows a record. A field that changes in each answer is left out if possible.
 ---@param item tidemill.CursorItem matched
 ---@return string
-local function name_of(item) return assert(item.is_fixed and item.digest or item.version) end
+local function mark_of(item)
+   if not (item.has_key or item.is_fixed) then return assert(item.version) end
+   return item.changed_at and digest.of(item.id .. item.changed_at) or assert(item.digest)
+end
 
 ---@param trail tidemill.Trail
----@return table<string, integer> places in the trail, by name
+---@return table<string, integer> places in the trail, by mark
 local function index_of(trail)
    local places = {}
-   for i = 1, #trail.names / digest.SIZE do
-      places[trail.names:sub((i - 1) * digest.SIZE + 1, i * digest.SIZE)] = i
+   for i = 1, #trail.marks / digest.SIZE do
+      places[trail.marks:sub((i - 1) * digest.SIZE + 1, i * digest.SIZE)] = i
    end
    return places
 end
@@ -45,35 +50,55 @@ end
 local function find_trail(places, items)
    for i, item in ipairs(items) do
       local after = items[i + 1]
-      if places[name_of(item)] and (not items[2] or after and places[name_of(after)]) then
+      if places[mark_of(item)] and (not items[2] or after and places[mark_of(after)]) then
          return i
       end
    end
    return nil
 end
 
+--- Add records to the trail, but none that come before it.
 ---@param trail tidemill.Trail
 ---@param items tidemill.CursorItem[]
 local function extend(trail, items)
-   local places, names = index_of(trail), { trail.names }
-   for _, item in ipairs(items) do
-      if not places[name_of(item)] then names[#names + 1], trail.searches = name_of(item), 0 end
+   local places, marks = index_of(trail), { trail.marks }
+   for i = find_trail(places, items) or 1, #items do
+      local mark = mark_of(items[i])
+      if not places[mark] then marks[#marks + 1], trail.searches = mark, 0 end
    end
-   trail.names = table.concat(names):sub(-NAMES_MAX * digest.SIZE)
+   trail.marks = table.concat(marks):sub(-MARKS_MAX * digest.SIZE)
 end
 
 --- A pass has taken the records of a page that has some.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
 ---@param news integer
-function M.note(s, pass, items, news)
+function M.note(s, pass, page, items, news)
    local is_backlog = pass.backlog_ms or s.cursor.ceiling
-   if pass.has_lost_trail or not (is_backlog and pass.is_linked) then return end
-   local trail = pass.trail or { names = "", searches = 0, empty = 0 }
+   if pass.has_lost_trail or not is_backlog then return end
+   if s:is_by_value() and not (page.next or pass.trail) then return end
+   local trail = pass.trail or { marks = "", searches = 0, small = 0 }
    extend(trail, items)
    trail.request, trail.ms, trail.has_news = pass.request, s.net.now(), news > 0
    pass.trail = trail
+end
+
+--- How many bytes of the position the trail takes, with its requests.
+---@param pass tidemill.PagePass
+---@return integer
+function M.size_of(pass)
+   return pass.trail and #pass.trail.marks + 3 * #(pass.request.page or "") or 0
+end
+
+--- Check no more seams in this pass.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param why string
+local function lose_trail(s, pass, why)
+   s:doubt("shifted_pages", why .. ", so records may be missed or come twice; page by a cursor")
+   pass.trail, pass.has_lost_trail = nil, true
 end
 
 -- --- the search ---
@@ -81,10 +106,9 @@ end
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 local function give_up(s, pass)
-   s:doubt("shifted_pages", "the pages have shifted, and the last records that it has read are "
-      .. "gone, so records may be missed or come twice; page by a cursor")
    s:jump(assert(pass.trail.resume))
-   pass.trail, pass.has_lost_trail = nil, true
+   pass.recovered_ms = nil
+   lose_trail(s, pass, "the pages have shifted, and it cannot go on from its last records")
 end
 
 --- Begin to search for the trail.
@@ -92,10 +116,11 @@ end
 ---@param pass tidemill.PagePass
 function M.search(s, pass)
    local trail = assert(pass.trail)
-   trail.resume, trail.request, trail.empty = trail.resume or pass.request, nil, 0
+   trail.resume, trail.request, trail.small = trail.resume or pass.request, nil, 0
    trail.searches = trail.searches + 1
    if trail.searches > SEARCHES_MAX then return give_up(s, pass) end
    s:jump { value = pass.sent }
+   s.net.notice(SEARCH)
 end
 
 --- Pass over a page, if the pass is searching and the page lacks the trail.
@@ -110,53 +135,78 @@ function M.pass_over(s, pass, page, items)
    s.cursor:match(items)
    if find_trail(index_of(trail), items) then
       trail.resume = nil
+      s.net.notice(nil)
       return false
    end
-   trail.empty = items[1] and 0 or trail.empty + 1
-   if page.next and page.has_more ~= false and trail.empty < answers.EMPTY_PAGES_MAX then
-      s:check_circle(page.next)
-      pass.request = page.next
+   -- A feed always names a next page, and may have a new record now and then.
+   trail.small = 2 * #items >= s.api.largest and 0 or trail.small + 1
+   local request = s:request_after(page, pass.request)
+   if request and trail.small < answers.EMPTY_PAGES_MAX then
+      s:check_circle(request)
+      pass.request = request
    else
       give_up(s, pass)
    end
+   s.has_advanced = true
    return true
 end
 
 -- --- a seam ---
 
---- The records of a page that the pass has not taken and forgotten. Those in front of the trail
---- were taken, unless the trail reaches back far enough to say otherwise.
+---@param item tidemill.CursorItem matched
+---@return boolean
+local function is_remembered(item) return (item.entry or item.earlier) ~= nil end
+
+--- The records of a page that the pass has not taken and forgotten. One in front of the trail was
+--- taken, unless the trail reaches back that far and lacks it. Half of that reach is trusted, since
+--- deletions bring older records nearer.
 ---@param s tidemill.PolledApi
 ---@param places table<string, integer>
 ---@param items tidemill.CursorItem[]
 ---@param first integer where the trail begins; 1 if that is on an earlier page
 ---@return tidemill.CursorItem[]
 local function without_forgotten(s, places, items, first)
-   local may_grow_in_front, kept = (s.api.order or "rising") ~= "rising", {}
-   local reach = may_grow_in_front and first > 1 and places[name_of(items[first])] / 2 or 0
+   local is_rising, kept = (s.api.order or "rising") == "rising", {}
+   if is_rising and s:is_by_value() then return items end -- their values tell
+   local reach = not is_rising and first > 1 and places[mark_of(items[first])] / 2 or 0
    for i, item in ipairs(items) do
-      local is_forgotten = i < first - reach or not item.may_be_twin and places[name_of(item)]
-      if item.entry or not is_forgotten then kept[#kept + 1] = item end
+      local is_forgotten = i < first - reach or not is_rising and places[mark_of(item)]
+      if is_remembered(item) or not is_forgotten then kept[#kept + 1] = item end
    end
    return kept
 end
 
---- The new records of the previous page, up to where the next one begins. One without a name may
---- be a changed one, unless it follows all known ones.
+--- What tells that a record is on a page: its version, and its key if no other record has that.
 ---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+---@return fun(item: tidemill.CursorItem): boolean
+local function is_among(s, items)
+   local versions, keys, are_unique = {}, {}, true
+   for _, item in ipairs(items) do
+      local key = reunion.key_of(s.o, item) or item.version
+      are_unique, keys[key], versions[item.version] = are_unique and not keys[key], true, true
+   end
+   return function(item)
+      return versions[item.version] or are_unique and keys[reunion.key_of(s.o, item)] or false
+   end
+end
+
+--- The records of the previous page that the pass has not seen there, and the next page lacks. One
+--- without an id may be a changed one, unless it follows all known ones.
+---@param s tidemill.PolledApi
+---@param places table<string, integer>
 ---@param previous tidemill.CursorItem[]
 ---@param items tidemill.CursorItem[] of the next page
 ---@return tidemill.CursorItem[]
-local function find_hidden(s, previous, items)
-   local function key_of(item)
-      return json_text.field(item.text, s.o.key or "id") or item.version
-   end
-   local ahead, hidden = {}, {}
-   for _, item in ipairs(items) do ahead[key_of(item)] = true end
+local function find_hidden(s, places, previous, items)
+   local is_ahead, hidden = is_among(s, items), {}
    for _, item in ipairs(previous) do
-      if ahead[key_of(item)] then break end
-      while item.entry and hidden[1] and not hidden[#hidden].id do hidden[#hidden] = nil end
-      if not item.entry then hidden[#hidden + 1], item.is_hidden = item, true end
+      local is_seen = item.entry
+         or item.earlier and (places[mark_of(item)] or places[item.earlier.version])
+      if not (is_seen or is_ahead(item)) then hidden[#hidden + 1], item.is_hidden = item, true end
+      while places[mark_of(item)] and hidden[1] and not hidden[#hidden].id do
+         hidden[#hidden] = nil
+      end
    end
    return hidden
 end
@@ -165,7 +215,7 @@ end
 ---@param s tidemill.PolledApi
 ---@param trail tidemill.Trail
 ---@return tidemill.CursorItem[]? items nil if the server refuses
-local function look_back(s, trail)
+local function read_again(s, trail)
    local request = assert(trail.request)
    local page = answers.try(s.o, s.net, request, answers.find)
    local items = page and s:way().items(s, page, request)
@@ -175,17 +225,40 @@ local function look_back(s, trail)
 end
 
 --- Whether a new record may lie between the previous page and this one.
----@param pass tidemill.PagePass
+---@param trail tidemill.Trail
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
 ---@return boolean
-local function may_hide(pass, page, items)
-   local trail = assert(pass.trail)
-   if not (trail.request and pass.request.page) or page.next and not items[1] then return false end
+local function may_hide(trail, page, items)
+   if not trail.request or page.next and not items[1] then return false end
    for _, item in ipairs(items) do
       if not item.entry then return true end
    end
    return trail.has_news == true
+end
+
+--- Where the trail begins on the previous page. That page may have had only one record.
+---@param trail tidemill.Trail
+---@param places table<string, integer>
+---@param previous tidemill.CursorItem[]
+---@return integer? index
+local function find_trail_again(trail, places, previous)
+   local is_last = previous[1] and mark_of(previous[1]) == trail.marks:sub(-digest.SIZE)
+   return is_last and 1 or find_trail(places, previous)
+end
+
+--- Neither page has the trail.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param is_refused boolean the previous page
+---@return boolean may_take this page
+local function miss_trail(s, pass, is_refused)
+   if is_refused and s.net.now() - pass.trail.ms < TOKEN_LIFE_MS_MIN then
+      lose_trail(s, pass, "the API refuses to send the previous page again")
+      return true
+   end
+   M.search(s, pass)
+   return false
 end
 
 --- Check the seam in front of a page, before its records are taken.
@@ -198,11 +271,12 @@ end
 function M.check(s, pass, page, items)
    local trail = pass.trail
    if not trail then return items end
-   local places, is_checked = index_of(trail), may_hide(pass, page, items)
-   local previous = is_checked and look_back(s, trail) or NONE
-   local first = find_trail(places, previous)
+   local places, is_checked = index_of(trail), may_hide(trail, page, items)
+   if trail.request and not pass.request.page then return without_forgotten(s, places, items, 1) end
+   local previous = is_checked and read_again(s, trail) or NONE
+   local first = find_trail_again(trail, places, previous)
    if first then
-      local hidden = find_hidden(s, without_forgotten(s, places, previous, first), items)
+      local hidden = find_hidden(s, places, without_forgotten(s, places, previous, first), items)
       extend(trail, hidden)
       return without_forgotten(s, places, items, 1), hidden
    end
@@ -211,9 +285,8 @@ function M.check(s, pass, page, items)
       items = without_forgotten(s, places, items, first)
       s.cursor:match(items, pass)
    end
-   local is_single_use = previous == NONE and s.net.now() - trail.ms < TOKEN_LIFE_MS_MIN
-   if first or is_single_use or not is_checked then return items end
-   return M.search(s, pass)
+   if first or not is_checked or miss_trail(s, pass, previous == NONE) then return items end
+   return nil
 end
 
 return M

@@ -1,0 +1,114 @@
+--- How records are told apart in a list whose places are opaque (by_page.lua), and whether one that
+--- has changed is a new version.
+local json_text = require "tidemill.connectors.lua.json_text"
+local scale = require "tidemill.connectors.poll_http.scale"
+
+local M = {}
+
+--- The name of a field that tells when a record was last changed.
+---@param text string
+---@return string?
+local function find_change_time(text)
+   for name, json in pairs(json_text.members(text)) do
+      if scale.is_of_change(name) and scale.time(json_text.plain(json) or "") then return name end
+   end
+   return nil
+end
+
+--- Whether different records have the same `id`. Then it names something else, such as a device.
+---@param records string[]
+---@return boolean
+local function has_shared_id(records)
+   local texts = {}
+   for _, text in ipairs(records) do
+      local id = json_text.field(text, "id")
+      if id and (texts[id] or text) ~= text then return true end
+      texts[id or ""] = text
+   end
+   return false
+end
+
+--- Whether a page is not in the order of its times of change. Then a changed record does not move.
+---@param records string[]
+---@param name string
+---@return boolean
+local function is_edited_in_place(records, name)
+   local ranks = {}
+   for _, text in ipairs(records) do
+      ranks[#ranks + 1] = scale.rank(json_text.scalar(text, name) or "")
+   end
+   local rises, falls = scale.count_steps(ranks)
+   return rises > 0 and falls > 0
+end
+
+---@param s tidemill.PolledApi
+---@param records string[] of a page
+---@param changed_at string? the field with their times of change
+local function learn_habits(s, records, changed_at)
+   local api = s.api
+   if not (api.has_shared_ids or s.o.key) and has_shared_id(records) then
+      api.has_shared_ids = true
+   end
+   if changed_at and not api.has_edits_in_place and is_edited_in_place(records, changed_at) then
+      api.has_edits_in_place = true
+   end
+end
+
+--- How the records of a page are told apart. A record that has changed is a new version if the list
+--- is in the order of change, or if the API is a feed that never ends. Without a key it is also one
+--- on the page that is polled.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@param request tidemill.PageRequest
+---@return { changed_at: string?, has_versions: boolean?, is_polled: boolean? }
+local function rules_of(s, page, request)
+   if s.o.cursor then return {} end
+   local api, changed_at = s.api, find_change_time(page.records[1] or "")
+   local is_polled = not page.next
+   learn_habits(s, page.records, changed_at)
+   if api.order == "falling" then is_polled = not request.page end
+   return {
+      changed_at = not s.is_adopting and changed_at or nil, is_polled = is_polled,
+      has_versions = changed_at ~= nil and not api.has_edits_in_place
+         or not api.has_end and api.has_links,
+   }
+end
+
+---@param s tidemill.PolledApi
+---@param rules table
+---@param text string
+---@param value string of the cursor, or ""
+---@return tidemill.CursorItem item without a rank and a place
+local function item_of(s, rules, text, value)
+   local key = s.o.key and json_text.field(text, s.o.key)
+   local name = key or not s.api.has_shared_ids and json_text.field(text, "id")
+   local item = { text = text, salt = value, has_key = key ~= nil }
+   item.is_plain = rules.is_polled and not key
+   if name then
+      item.id = name .. " " .. value
+      item.changed_at = rules.changed_at and json_text.scalar(text, rules.changed_at)
+      item.is_fixed = not (rules.has_versions or item.is_plain)
+   elseif s.o.cursor then
+      item.id = " " .. value
+   else
+      item.may_be_twin = s.api.order ~= "falling"
+   end
+   return item
+end
+
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@param request tidemill.PageRequest
+---@return tidemill.CursorItem[]
+function M.items(s, page, request)
+   local items, rules = {}, rules_of(s, page, request)
+   local values = s.o.cursor and s:values_of(page) or {}
+   for i, text in ipairs(page.records) do
+      items[i] = item_of(s, rules, text, values[i] or "")
+      items[i].place = s.api.order == "falling" and "" or s:goes_by_id() and values[i]
+         or page.next and page.next.page
+   end
+   return items
+end
+
+return M
