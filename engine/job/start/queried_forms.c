@@ -60,11 +60,17 @@ static bool is_recorded_otherwise(const struct queried_forms *f, uint32_t stage)
     return is_so;
 }
 
+/* "#" or "#N". */
+static bool is_of_key(const char *name)
+{
+    return *name == '#' && name[1 + strspn(name + 1, "0123456789")] == '\0';
+}
+
 /* @param column  three texts of query_ops.list_reformed. @owns the caller */
 static char *describe(char *const *column, bool is_sure, const char *label)
 {
     OWNED char *shown =
-        *column[0] == '#' ? memory_text("the key") : text_format("the column \"%s\"", column[0]);
+        is_of_key(column[0]) ? memory_text("the key") : text_format("the column \"%s\"", column[0]);
     if (*column[2] == '\0') {
         return text_format("it %s %s of %s, and %s has another form in this edition",
                            is_sure ? "keeps" : "may keep", shown, label, column[1]);
@@ -100,7 +106,7 @@ static struct named_column read_column(const struct graph *g, const char *text, 
 /* "#" stands for each part of a key. */
 static bool is_same_name(const char *a, const char *b)
 {
-    return strcmp(a, b) == 0 || (*a == '#' && *b == '#' && (a[1] == '\0' || b[1] == '\0'));
+    return strcmp(a, b) == 0 || (is_of_key(a) && is_of_key(b) && (a[1] == '\0' || b[1] == '\0'));
 }
 
 static bool is_named(const struct named_column *c, char *const *column)
@@ -174,20 +180,6 @@ static int check_line(struct queried_forms *f, char *line, struct reformed *foun
     return rc;
 }
 
-/* The table whose versions a stage keeps, whichever of its columns differs. One that makes its keys
- * is its own input. Those lines come first. */
-static const struct identity *find_versions(const struct job *job, const char *lines)
-{
-    for (; *lines != '\0'; lines += strcspn(lines, "\n") + 1) {
-        struct named_column c = read_column(job->options.graph, lines + strcspn(lines, " "),
-                                            text_starts_with(lines, "side "));
-        if (settings_flag(c.query, "gives_versions")) {
-            return identity_find(&job->identities, IDENTITY_STATE, c.index);
-        }
-    }
-    return NULL;
-}
-
 int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed *found,
                        struct error *e)
 {
@@ -198,14 +190,28 @@ int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed 
         (f->recorded == NULL && readings_find_move(job) == MOVE_NONE)) {
         return 0;
     }
-    found->table = find_versions(job, lines);
     int rc = 0;
     for (size_t size = 0; *lines != '\0' && rc == 0 && !found->is_in_past; lines += size + 1) {
         size = strcspn(lines, "\n");
         OWNED char *line = memory_copy(lines, size);
-        rc = check_line(f, line, found, e);
+        rc = text_starts_with(line, "input ") ? 0 : check_line(f, line, found, e);
     }
     return rc;
+}
+
+char *queried_forms_list_resets(const struct job *job, uint32_t stage)
+{
+    const struct graph *g = job->options.graph;
+    const char *line = settings_text(&g->stages[stage].settings, "queried");
+    char *words = memory_text("");
+    for (; line != NULL && text_starts_with(line, "input "); line += strcspn(line, "\n") + 1) {
+        uint32_t table = read_column(g, line + strlen("input"), false).index;
+        OWNED char *word =
+            text_shell_word(identity_find(&job->identities, IDENTITY_STATE, table)->identity);
+        OWNED char *earlier = words;
+        words = text_format("%s --reset-state %s", earlier, word);
+    }
+    return words;
 }
 
 void queried_forms_deinit(struct queried_forms *f)

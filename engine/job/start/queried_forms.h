@@ -5,6 +5,7 @@
  *
  * The setting `queried` of a stage has these lines. lua/tidemill/compile/queried.lua writes it.
  *
+ *     input INDEX           a table whose versions it keeps, and which must give them again
  *     stage INDEX COLUMN    it keeps a column of a lookup or a followed table
  *     side INDEX COLUMN     ...or of a side table
  *     key INDEX COLUMN      v2 converts its keys by the type of a followed table's column
@@ -38,9 +39,6 @@ struct queried_forms {
 struct reformed {
     char *what;      /**< a phrase about it; NULL: no column was found. @owns the caller */
     bool is_in_past; /**< the job's past has the old form too, so a rebuild would not help */
-    /** The state of a table that must be emptied with the stage's, to give all rows again; or NULL
-     */
-    const struct identity *table;
 };
 
 /**
@@ -50,4 +48,7 @@ struct reformed {
  */
 int queried_forms_find(struct queried_forms *f, uint32_t stage, struct reformed *found,
                        struct error *e);
+/** " --reset-state NAME" for each table that must be emptied with a stage, to give all rows again.
+ *  @owns the caller */
+char *queried_forms_list_resets(const struct job *job, uint32_t stage);
 void queried_forms_deinit(struct queried_forms *f);

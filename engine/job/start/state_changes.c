@@ -166,13 +166,12 @@ static int compare_queried(struct deciding *d, struct queried_forms *forms, stru
     }
     if (found.is_in_past && rebuilds(d->job) && !job_reads_recorded(d->job) && !is_empty(d)) {
         OWNED char *word = text_shell_word(d->state->identity);
-        OWNED char *table = found.table == NULL ? NULL : text_shell_word(found.table->identity);
+        OWNED char *resets = queried_forms_list_resets(d->job, d->state->index);
         return error_set(e, MILL_EREFUSED,
                          "%s: %s. The job's past has the old form too, so the state cannot be "
-                         "rebuilt. --reset-state %s%s%s empties it, and --keep-state %s keeps both "
+                         "rebuilt. --reset-state %s%s empties it, and --keep-state %s keeps both "
                          "forms",
-                         d->state->line, what, word, table == NULL ? "" : " --reset-state ",
-                         table == NULL ? "" : table, word);
+                         d->state->line, what, word, resets, word);
     }
     readings_raise(&d->change->lineage, LINEAGE_CHANGED, what);
     return 0;

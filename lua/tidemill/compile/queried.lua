@@ -5,6 +5,7 @@
 --- Only the server knows the types, so engine/job/start/queried_forms.h asks it in a move.
 local collections = require "tidemill.values.collections"
 local columns = require "tidemill.compile.columns"
+local graph = require "tidemill.compile.graph"
 local key_types = require "tidemill.compile.key_types"
 local library = require "tidemill.analysis.library"
 local lineage = require "tidemill.compile.lineage"
@@ -124,6 +125,17 @@ function Finder:converted_inputs(node)
    return self.counts_tables and key_types.converts(node) and node.key_types.inputs or {}
 end
 
+--- The tables that give their versions to a stage, but not those of an earlier join_latest.
+---@param node table
+---@return table[]
+local function find_versions(node)
+   local upstream = collections.reached({ node }, function(each)
+      local inputs = graph.inputs_of(each)
+      return not each.joins_latest and inputs or each == node and { inputs[2] } or {}
+   end)
+   return collections.having(collections.having(upstream, "gives_versions"), "column_types")
+end
+
 --- The setting `queried` of a stage. One that the planner has derived keeps its rows by their keys.
 --- A followed table is read again, which corrects the stages that go by its current rows.
 ---@param node table
@@ -138,7 +150,11 @@ function Finder:describe(node)
       self:add(found, row.key ~= terms.NIL and row.key or row.value, seen)
    end
    self:add_converted(found, self:converted_inputs(node), {})
-   return next(found) and table.concat(collections.sorted_keys(found)) or nil
+   if not next(found) then return nil end
+   for _, own in ipairs(find_versions(node)) do
+      found[("input %d \n"):format(self.plan.stage_of[own] - 1)] = true
+   end
+   return table.concat(collections.sorted_keys(found))
 end
 
 --- Give each table's key and row a term that nothing else has, in a lineage of the finder's own.

@@ -1,5 +1,7 @@
 """The past of a followed table has the forms of the edition that read it, and that of a release
 has no types. So no state of events is built from it in another edition, if the forms matter."""
+import re
+
 import pytest
 
 from followed import Follower
@@ -156,3 +158,22 @@ def test_the_first_edition_warns_of_an_event_that_spells_a_uuid_otherwise(place,
     job = Follower(place, db, """job:file_stream("in", { format = "json" }):key_by("k")
         :left_outer_join(db:table("t")):to_files("out")""")
     check_equal("spells a uuid" in job.run().exits(0).err, key == UUID, "the warning")
+
+
+def test_each_join_of_a_chain_names_its_own_table(place):
+    db = create_database("""
+        CREATE TABLE c (k int PRIMARY KEY, r int, price money, at timestamptz DEFAULT '2020-01-01');
+        CREATE TABLE r (k int PRIMARY KEY, n int, at timestamptz DEFAULT '2020-01-01');
+        INSERT INTO c VALUES (1, 2, 3); INSERT INTO r VALUES (2, 7)""")
+    job = moved(place, db, """job:file_stream("in", { format = "json" }):event_time("t"):key_by("k")
+        :join_latest(db:table("c"):event_time("at")):named("j1"):values():key_by(|v| -> v.right.r)
+        :join_latest(db:table("r"):event_time("at")):named("j2"):map(|_, v| -> v.right.n)
+        :to_files("out")""")
+    words = []
+    for _ in range(5):
+        advice = re.search(r"rebuilt\. (.*) empties", job.run(*words).err)
+        if not advice:
+            break
+        words += advice[1].split()
+    job.once([{"k": 1, "t": "2024-01-01T00:00:00Z"}])
+    check_equal(job.lines("out"), [7], "the joined rows")
