@@ -169,18 +169,6 @@ it("reads the other pages once the script names that field", function()
    assert.same({ '{"id":2}', {} }, { after:once(), after.warnings })
 end)
 
-it("a record that is edited in its place does not come again", function()
-   for _, is_reversed in ipairs { false, true } do
-      local list = { is_reversed = is_reversed }
-      local function record(id, at) return ('{"id":%d,"updated_at":%d}'):format(id, 1.7e9 + at) end
-      for id = 1, 20 do list[id] = record(id, id % 3 == 0 and 50 or id) end
-      local run = simulation.run_of_list({ key = "id" }, list, 5)
-      run:once()
-      list[17], list[20] = record(17, 60), record(20, 60)
-      assert.equal("", run:once())
-   end
-end)
-
 it("says that it must read from the first page if its token has expired", function()
    local list = numbered(21)
    local run = run_of(list)

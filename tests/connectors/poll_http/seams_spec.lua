@@ -25,14 +25,15 @@ function World:add(count)
    self.made = self.made + count
 end
 
---- The records come at once, after the job has caught up with a few others.
-function World:add_later(count)
+--- The records come at once, after the job has caught up with others.
+function World:add_later(count, before)
    local api = self.run.api
    local pass, due = api.pass, api.now + 25000
-   self:add(30)
+   before = before or 30
+   self:add(before)
    function api.pass(_, ms)
       pass(api, ms)
-      if api.now > due and self.made == 30 then self:add(count) end
+      if api.now > due and self.made == before then self:add(count) end
    end
 end
 
@@ -97,6 +98,16 @@ for name, kind in pairs(KINDS) do
       case("a job that has caught up checks the first pages too", function(world)
          world:add_later(COUNT)
          world:before(3 * SIZE, function() world:delete(100, 1) end)
+      end)
+
+      case("so does one that remembers a long list", function(world)
+         world:add_later(COUNT, 1900)
+         local at = is_falling and 600 or 2400
+         function world.list.on_request(asked)
+            if asked ~= at or world.made == 1900 then return end
+            world.list.on_request = nil
+            world:delete(at - 300, 1)
+         end
       end)
 
       case("it finds its place after many deletions and a kill", function(world)

@@ -184,6 +184,19 @@ function M.run(seed, habits)
    return ("seed %d (%s): %s"):format(seed, api:describe(), wrong), run
 end
 
+--- A slow API by offsets, whose records are deleted all the time, and whose tokens may expire.
+local function add_churn(api)
+   local answer = api.answer
+   api.by_offset, api.has_updates = api.paging ~= "feed", false
+   api.tokens_expire = api.paging:find("token") ~= nil
+   function api.answer(_, url)
+      local row = api.is_busy and api.roll(5) == 1 and api.rows[api.roll(#api.rows)]
+      if row then row.visible_ms, row.is_deleted = math.huge, true end
+      api:pass(100)
+      return answer(api, url)
+   end
+end
+
 --- Like M.run, but once there come more records than a position remembers.
 --- @return what is wrong, and the run
 function M.run_backlog(seed)
@@ -191,16 +204,18 @@ function M.run_backlog(seed)
    local api = mock_api.new(seed, { count = ({ 2, 400, 1500, 2500 })[roll(4)], size = 100 * roll(3),
       is_by_name = false, has_backdated = false, has_late = false, has_backlog = true })
    local run, kills, count = M.new(api), roll(2) == 1, 1500 + roll(3000)
+   local has_churn = seed > 1000 -- it also stays down for longer
+   if has_churn then add_churn(api) end
    local ok, wrong = pcall(function()
       run:live(api.now + 20000 * roll(3))
       local began = math.floor(api.now / 1000) + 1
       api:pass(1000 * (count + 2))
       for i = 1, count do api:insert(began + math.floor(i / api.ties), 0) end
-      local ending = api.now + 30000
+      local ending = api.now + (has_churn and 150000 or 30000)
       api.is_busy = true
       while api.now < ending do
-         run:live(ending, kills and roll(60) or nil)
-         api:pass(roll(2000))
+         run:live(ending, kills and roll(has_churn and 300 or 60) or nil)
+         api:pass(roll(has_churn and 60000 or 2000))
       end
       api.is_busy, api.error_rate = false, 1e9
       run:live(api.now + QUIET_MS / 2)

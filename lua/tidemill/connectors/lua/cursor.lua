@@ -27,6 +27,7 @@ local M = {}
 ---@field is_plain boolean? each new text is a new version, also in restless fields
 ---@field changed_at string? a time of change that is not in its id
 ---@field may_be_twin boolean? an equal record on an earlier page may be another record
+---@field keeps_earlier boolean? the earlier versions of the record may stay listed
 ---@field is_hidden boolean? it had slipped between two pages
 ---@field digest string? of the id
 ---@field version string? a digest
@@ -48,7 +49,6 @@ local M = {}
 ---@field ms number when it was first seen
 ---@field number integer orders entries of one rank
 ---@field is_met boolean? in this pass
----@field is_lifted boolean? its rank was raised, although it has not been met since
 ---@field item tidemill.CursorItem? until it is known whether fields are restless
 
 ---@class tidemill.Cursor
@@ -362,12 +362,18 @@ function Cursor:examine(items, pass, look)
       .. "fields is not read"):format(names) or nil
 end
 
+---@param item tidemill.CursorItem matched
+---@return tidemill.CursorEntry? entry of the version that it replaces
+local function find_replaced(item)
+   return item.has_key and not item.keeps_earlier and item.earlier or nil
+end
+
 --- Remember a record that was matched.
 ---@param item tidemill.CursorItem
 ---@param now number
 ---@return boolean is_new
 function Cursor:take(item, now)
-   local entry = item.entry or item.has_key and item.earlier
+   local entry = item.entry or find_replaced(item)
    local is_kept = not (self.is_calm or self.restless) and #item.text <= KEPT_TEXT_BYTES_MAX
    if not entry then
       entry = { digest = item.digest, version = item.version, ms = now, rank = "", number = 0 }
@@ -379,7 +385,6 @@ function Cursor:take(item, now)
       enter(self.by.version, item.version, entry)
    end
    entry.digest, entry.rank, entry.place, entry.is_met = item.digest, item.rank, item.place, true
-   entry.is_lifted = nil
    entry.item = is_kept and { text = item.text, salt = item.salt } or nil
    local is_new = not item.entry
    item.entry = entry
@@ -477,12 +482,6 @@ end
 function Cursor:abandon()
    assert(not self.ceiling)
    for _, entry in ipairs(self.entries) do entry.is_met = false end
-end
-
---- Whether the end of this pass will forget entries for lack of room.
----@return boolean
-function Cursor:must_forget()
-   return self.ceiling ~= nil or #self.entries > M.ENTRIES_BETWEEN_PASSES
 end
 
 --- End a pass, and leave room for the next.

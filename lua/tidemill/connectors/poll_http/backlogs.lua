@@ -24,7 +24,7 @@ end
 ---@return boolean
 local function is_backlog(s, items)
    local is_small = (s.pass.news or 0) + #items <= cursor.ENTRIES_BETWEEN_PASSES
-   if not items[1] or s.has_caught_up and is_small then return false end
+   if not items[1] or s.pass.is_seeking or s.has_caught_up and is_small then return false end
    return s.cursor:would_overflow(items)
 end
 

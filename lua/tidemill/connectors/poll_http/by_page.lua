@@ -122,43 +122,6 @@ local function pass_over_changes(s, pass, items)
    if s.api.order == "falling" and has_anchor(s, items, false) then pass.is_past_anchor = true end
 end
 
---- Whether a record has changed since an earlier pass, in a list where that is no new version.
----@param api table
----@param item tidemill.CursorItem
----@return boolean
-local function is_edited(api, item)
-   if not item.earlier or item.earlier.is_met or item.is_plain then return false end
-   return not item.changed_at or api.has_edits_in_place == true
-end
-
---- A backlog is begun again before the end of its list has shown that it is no feed. But in a feed,
---- a new version comes after the known records, and not in the place of the old one.
----@param api table
----@param items tidemill.CursorItem[]
-local function pass_over_edits(api, items)
-   local last_known, has_new = 0, false
-   for i, item in ipairs(items) do
-      if item.entry then last_known = i end
-      has_new = has_new or not (item.entry or item.earlier)
-   end
-   for i = 1, last_known > 0 and not has_new and #items or last_known do
-      local item = items[i]
-      if is_edited(api, item) then item.entry = item.earlier end
-   end
-end
-
---- Note the lowest of the earlier ranks that a pass from the head has come to.
----@param pass tidemill.PagePass
----@param items tidemill.CursorItem[]
-local function note_depth(pass, items)
-   for _, item in ipairs(items) do
-      local entry = item.entry
-      if entry and not entry.is_met and entry.rank <= (pass.depth or entry.rank) then
-         pass.depth = entry.rank
-      end
-   end
-end
-
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
@@ -170,7 +133,6 @@ local function rank_from_head(s, pass, items)
       item.rank = ("%012d%09d"):format(pass.number, INDEX_MAX - pass.index - i)
       if item.entry then last_known = i end
    end
-   note_depth(pass, items)
    local is_at_anchor = has_anchor(s, items, reads_all)
    if last then
       pass.ends_with_new = reads_all and not last.entry
@@ -254,7 +216,7 @@ end
 function M.forgotten(s, pass, items)
    local api, first_known = s.api, nil
    if pass.is_sweep then pass_over_changes(s, pass, items) end
-   if pass.backlog_ms then pass_over_edits(api, items) end
+   identity.review(s, pass, items)
    if api.order == "falling" then
       note_nameless_behind(s.met, items)
       return rank_from_head(s, pass, items)
@@ -341,23 +303,6 @@ local function have_records_left(s, pass)
    return have_left
 end
 
---- A record that has slipped between two pages keeps its earlier rank, so it would be forgotten
---- first, although it is above the floor. Rank it highest instead; only once, as it may be deleted.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
-local function lift_skipped(s, pass)
-   local c, is_falling = s.cursor, s.api.order == "falling"
-   if pass.pages < 2 or not c:must_forget() then return end
-   local top = c:sorted()[#c.entries]
-   for _, entry in ipairs(c.entries) do
-      local is_passed = is_falling and entry.rank >= (pass.depth or "~")
-         or not is_falling and entry.rank > (pass.from or "")
-      if is_passed and not (entry.is_met or entry.is_lifted) then
-         entry.rank, entry.place, entry.is_lifted = top.rank, top.place, true
-      end
-   end
-end
-
 --- A new record among old ones may be a new version of one that has left.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -409,7 +354,6 @@ function M.finish(s, pass)
    end
    local have_left = s.api.order ~= "falling" and not pass.is_at_tip and have_records_left(s, pass)
    check_growth(s, pass, have_left)
-   lift_skipped(s, pass)
    sweeps.check_end(s, pass)
    s.must_look_back = have_left and not pass.is_whole
    if not (pass.from or pass.is_over or pass.is_at_tip) then sweeps.finish(s, pass) end

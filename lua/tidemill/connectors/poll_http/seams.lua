@@ -20,6 +20,7 @@ local M = {}
 ---@field small integer pages in a row, during a search
 
 local MARKS_MAX = 500
+local ENTRIES_NEAR_LIMIT = 1500
 local SEARCHES_MAX = 3
 local TOKEN_LIFE_MS_MIN = 10000 -- one that is refused sooner can only be used once
 local NONE = {}
@@ -69,6 +70,11 @@ local function extend(trail, items)
    trail.marks = table.concat(marks):sub(-MARKS_MAX * digest.SIZE)
 end
 
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@return boolean
+local function is_backlog(s, pass) return (pass.backlog_ms or s.cursor.ceiling) ~= nil end
+
 --- A pass has taken the records of a page that has some.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -76,8 +82,8 @@ end
 ---@param items tidemill.CursorItem[]
 ---@param news integer
 function M.note(s, pass, page, items, news)
-   local is_backlog = pass.backlog_ms or s.cursor.ceiling
-   if pass.has_lost_trail or not is_backlog then return end
+   if pass.has_lost_trail or pass.is_seeking then return end
+   if not (is_backlog(s, pass) or pass.is_crowded and page.next) then return end
    if s:is_by_value() and not (page.next or pass.trail) then return end
    local trail = pass.trail or { marks = "", searches = 0, small = 0 }
    extend(trail, items)
@@ -201,8 +207,8 @@ end
 local function find_hidden(s, places, previous, items)
    local is_ahead, hidden = is_among(s, items), {}
    for _, item in ipairs(previous) do
-      local is_seen = item.entry
-         or item.earlier and (places[mark_of(item)] or places[item.earlier.version])
+      local is_seen = item.entry and item.entry.is_met or places[mark_of(item)]
+         or item.earlier and places[item.earlier.version]
       if not (is_seen or is_ahead(item)) then hidden[#hidden + 1], item.is_hidden = item, true end
       while places[mark_of(item)] and hidden[1] and not hidden[#hidden].id do
          hidden[#hidden] = nil
@@ -224,17 +230,29 @@ local function read_again(s, trail)
    return items
 end
 
---- Whether a new record may lie between the previous page and this one.
----@param trail tidemill.Trail
+--- Whether a known record that slips matters. It would keep its earlier rank, and be forgotten
+--- while it is still above the floor.
+---@param s tidemill.PolledApi
+---@return boolean
+local function watches_known(s)
+   return not s:is_by_value() and #s.cursor.entries > ENTRIES_NEAR_LIMIT
+end
+
+--- Whether a record may lie between the previous page and this one, and no later pass may make up
+--- for it. A pass in a crowded position forgets records before it knows that they are a backlog.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
 ---@return boolean
-local function may_hide(trail, page, items)
+local function may_hide(s, pass, page, items)
+   local trail = assert(pass.trail)
    if not trail.request or page.next and not items[1] then return false end
+   if not (page.next or is_backlog(s, pass)) then return pass.pages > 1 and watches_known(s) end
    for _, item in ipairs(items) do
       if not item.entry then return true end
    end
-   return trail.has_news == true
+   return trail.has_news or watches_known(s)
 end
 
 --- Where the trail begins on the previous page. That page may have had only one record.
@@ -271,7 +289,7 @@ end
 function M.check(s, pass, page, items)
    local trail = pass.trail
    if not trail then return items end
-   local places, is_checked = index_of(trail), may_hide(trail, page, items)
+   local places, is_checked = index_of(trail), may_hide(s, pass, page, items)
    if trail.request and not pass.request.page then return without_forgotten(s, places, items, 1) end
    local previous = is_checked and read_again(s, trail) or NONE
    local first = find_trail_again(trail, places, previous)
