@@ -132,13 +132,15 @@ for name, kind in pairs(KINDS) do
 end
 
 it("a new record does not undo the trace of a deletion", function()
-   local world = new_world(KINDS.ids, true)
-   world:add(COUNT)
-   world:before(3600, function()
-      world:delete(10, 1)
-      world:before(3600 - SIZE, function() world:add(1) end)
-   end)
-   world:check()
+   for _, at in ipairs { 3600, COUNT - SIZE } do
+      local world = new_world(KINDS.ids, true)
+      world:add(COUNT)
+      world:before(at, function()
+         world:delete(10, 1)
+         world:before(at - SIZE, function() world:add(1) end)
+      end)
+      world:check()
+   end
 end)
 
 it("a deletion that leaves the last page empty hides nothing", function()

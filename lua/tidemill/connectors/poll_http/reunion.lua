@@ -59,13 +59,28 @@ local function is_guess(s, witness, item)
    return (witnesses.compare(witness, item.text, s.api.fickle or NONE) or "same") ~= "same"
 end
 
+--- A feed may list only the last version of a record.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+---@param guesses table<integer, tidemill.CursorItem>
+local function guess_by_keys(s, items, guesses)
+   if not (s.api.has_shared_ids and s:is_feed()) then return end
+   for _, item in ipairs(items) do
+      local key = M.key_of(s.o, item)
+      for i, witness in ipairs(key and s.witnesses or NONE) do
+         if witness.key == key then guesses[i] = item end
+      end
+   end
+end
+
 --- Find the records of the witnesses on a page.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] matched
 ---@param found table<integer, tidemill.CursorItem> gets them, by the index of their witness
----@param guesses table<integer, tidemill.CursorItem> gets those that only have its cursor value
+---@param guesses table<integer, tidemill.CursorItem> gets those that may be another version
 function M.find(s, items, found, guesses)
    local may_move = s.o.cursor and s.o.cursor ~= (s.o.key or "id")
+   guess_by_keys(s, items, guesses)
    for _, item in ipairs(items) do
       local place, key = M.name_of(item), may_move and M.key_of(s.o, item)
       for i, witness in ipairs(s.witnesses) do

@@ -159,6 +159,10 @@ end
 
 -- --- a seam ---
 
+---@param s tidemill.PolledApi
+---@return boolean
+local function may_grow_in_front(s) return (s.api.order or "rising") ~= "rising" end
+
 ---@param item tidemill.CursorItem matched
 ---@return boolean
 local function is_remembered(item) return (item.entry or item.earlier) ~= nil end
@@ -172,7 +176,7 @@ local function is_remembered(item) return (item.entry or item.earlier) ~= nil en
 ---@param first integer where the trail begins; 1 if that is on an earlier page
 ---@return tidemill.CursorItem[]
 local function without_forgotten(s, places, items, first)
-   local is_rising, kept = (s.api.order or "rising") == "rising", {}
+   local is_rising, kept = not may_grow_in_front(s), {}
    if is_rising and s:is_by_value() then return items end -- their values tell
    local reach = not is_rising and first > 1 and places[mark_of(items[first])] / 2 or 0
    for i, item in ipairs(items) do
@@ -217,12 +221,10 @@ local function find_hidden(s, places, previous, items)
    return hidden
 end
 
---- Read the previous page again.
 ---@param s tidemill.PolledApi
----@param trail tidemill.Trail
+---@param request tidemill.PageRequest
 ---@return tidemill.CursorItem[]? items nil if the server refuses
-local function read_again(s, trail)
-   local request = assert(trail.request)
+local function read_again(s, request)
    local page = answers.try(s.o, s.net, request, answers.find)
    local items = page and s:way().items(s, page, request)
    for _, item in ipairs(items or {}) do item.may_be_twin = nil end
@@ -265,6 +267,24 @@ local function find_trail_again(trail, places, previous)
    return is_last and 1 or find_trail(places, previous)
 end
 
+--- A new record in front may have moved a hidden one on to this page again. The next seam shows
+--- that. If there may be none, this page is read again at once.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[] of that page
+---@param previous tidemill.CursorItem[] gets the records that have come in front of those
+local function add_last_look(s, pass, page, items, previous)
+   local last = items[#items]
+   local may_end = not page.next or last and last.entry
+   if not (may_end and pass.trail.has_news and may_grow_in_front(s)) then return end
+   local is_read, is_ahead = is_among(s, previous), is_among(s, items)
+   for _, item in ipairs(read_again(s, pass.request) or NONE) do
+      if is_ahead(item) then return end
+      if not is_read(item) then previous[#previous + 1] = item end
+   end
+end
+
 --- Neither page has the trail.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -291,10 +311,12 @@ function M.check(s, pass, page, items)
    if not trail then return items end
    local places, is_checked = index_of(trail), may_hide(s, pass, page, items)
    if trail.request and not pass.request.page then return without_forgotten(s, places, items, 1) end
-   local previous = is_checked and read_again(s, trail) or NONE
+   local previous = is_checked and read_again(s, assert(trail.request)) or NONE
    local first = find_trail_again(trail, places, previous)
    if first then
-      local hidden = find_hidden(s, places, without_forgotten(s, places, previous, first), items)
+      previous = without_forgotten(s, places, previous, first)
+      add_last_look(s, pass, page, items, previous)
+      local hidden = find_hidden(s, places, previous, items)
       extend(trail, hidden)
       return without_forgotten(s, places, items, 1), hidden
    end
