@@ -65,3 +65,16 @@ it("a job that has caught up does not read all again, however full its position 
    run:live(run.api.now + 250000)
    assert(#run.records > 2800 and run.api.requests < 100, run.api.requests)
 end)
+
+it("a record that is late among almost 2,000 new ones comes, if the newest are first", function()
+   local list = { is_reversed = true }
+   local run = simulation.run_of_list({ key = "id" }, list, 100)
+   grow(list, 400, run.api.now)
+   run:live(run.api.now + 60000)
+   grow(list, 1900, run.api.now)
+   local late = table.remove(list, 650)
+   run:once()
+   table.insert(list, 650, late)
+   run:live(run.api.now + 60000)
+   assert.same({ 2300, late }, { #run.records, run.records[2300] })
+end)

@@ -82,7 +82,7 @@ end
 ---@param records table[]
 ---@return function undo
 function M.spread(records)
-   for i, record in ipairs(records) do record.id = SPARSE_IDS[i] or 100 + 2 * i end
+   for i, record in ipairs(records) do record.id = SPARSE_IDS[i] or (100 + 2 * i) end
    return function()
       for i, record in ipairs(records) do record.id = i end
    end

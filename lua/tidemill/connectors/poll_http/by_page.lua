@@ -11,6 +11,7 @@ local M = {}
 
 local PAGES_KEPT = 2 -- settled ones, in case pages shift
 local ANCHORS = 300 -- settled records at which a pass from the head can stop
+local YOUNG_ANCHORS_MAX = 100 -- a late record among them is missed
 local INDEX_MAX = 1e9
 
 ---@param s tidemill.PolledApi
@@ -66,7 +67,7 @@ M.items, M.check = identity.items, order.check
 -- --- the records ---
 
 --- The entries at which a pass from the head must stop, because forgotten records follow: the
---- oldest third. If the pass repeats the beginning of a backlog, the entries from its first attempt
+--- oldest ones. If the pass repeats the beginning of a backlog, the entries from its first attempt
 --- are left out, because unread records follow them.
 ---@param s tidemill.PolledApi
 ---@return table<tidemill.CursorEntry, true>
@@ -76,7 +77,7 @@ local function anchors_of(s)
    for _, entry in ipairs(s.cursor.floor and s.cursor:sorted() or {}) do
       entries[#entries + 1] = entry.ms < backlog_ms and entry or nil
    end
-   for i = 1, math.ceil(#entries / 3) do anchors[entries[i]] = true end
+   for i = 1, math.min(math.ceil(#entries / 3), YOUNG_ANCHORS_MAX) do anchors[entries[i]] = true end
    s.met.anchors = anchors
    return anchors
 end

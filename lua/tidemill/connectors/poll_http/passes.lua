@@ -29,7 +29,6 @@ local M = {}
 ---@field is_heard boolean? a hearing has decided that (hearing.lua)
 ---@field head tidemill.Witness[]? of its first pages, if the newest come first (reunion.lua)
 ---@field is_linked boolean? it has followed a link or a token
----@field is_crowded boolean? the position had many entries when it began
 ---@field trail tidemill.Trail? (seams.lua)
 ---@field has_lost_trail boolean?
 ---@field pages integer
@@ -65,7 +64,6 @@ local Polled = {}
 Polled.__index = Polled
 
 local PAGE_SIZE_MIN = 10 -- no API limits its pages to less, if it is asked for more
-local ENTRIES_OF_CROWD = 500 -- with fewer, a backlog shows before anything is forgotten
 local ROUNDS_PER_CHECK = 30
 local GIVE_MS = 1000
 local DOUBT_MS = 600000 -- for how long `why` shows one
@@ -261,7 +259,7 @@ function Polled:begin(is_thorough, is_sweep)
       is_due = is_due, is_first = not c.entries[1] and not c.floor,
       is_thorough = is_thorough or is_due or self.must_look_back, is_sweep = is_sweep,
       is_confirmed = last.is_confirmed, is_heard = last.is_heard, backlog_ms = last.backlog_ms,
-      has_met_new = last.has_met_new, is_crowded = #c.entries > ENTRIES_OF_CROWD or nil,
+      has_met_new = last.has_met_new,
    }
    self.met, self.must_look_back = {}, false
    self:way().begin(self, self.pass)

@@ -20,6 +20,7 @@ local M = {}
 ---@field small integer pages in a row, during a search
 
 local MARKS_MAX = 500
+local ENTRIES_OF_CROWD = 500 -- up to here, a later pass reads all again that this one takes
 local ENTRIES_NEAR_LIMIT = 1500
 local SEARCHES_MAX = 3
 local TOKEN_LIFE_MS_MIN = 10000 -- one that is refused sooner can only be used once
@@ -83,7 +84,8 @@ local function is_backlog(s, pass) return (pass.backlog_ms or s.cursor.ceiling) 
 ---@param news integer
 function M.note(s, pass, page, items, news)
    if pass.has_lost_trail or pass.is_seeking then return end
-   if not (is_backlog(s, pass) or pass.is_crowded and page.next) then return end
+   local is_crowded = #s.cursor.entries > ENTRIES_OF_CROWD
+   if not (is_backlog(s, pass) or is_crowded and page.next) then return end
    if s:is_by_value() and not (page.next or pass.trail) then return end
    local trail = pass.trail or { marks = "", searches = 0, small = 0 }
    extend(trail, items)
@@ -193,7 +195,7 @@ end
 local function is_among(s, items)
    local versions, keys, are_unique = {}, {}, true
    for _, item in ipairs(items) do
-      local key = reunion.key_of(s.o, item) or item.version
+      local key = assert(reunion.key_of(s.o, item) or item.version)
       are_unique, keys[key], versions[item.version] = are_unique and not keys[key], true, true
    end
    return function(item)
