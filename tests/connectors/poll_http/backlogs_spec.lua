@@ -78,3 +78,17 @@ it("a record that is late among almost 2,000 new ones comes, if the newest are f
    run:live(run.api.now + 60000)
    assert.same({ 2300, late }, { #run.records, run.records[2300] })
 end)
+
+it("forgotten records do not come again if the oldest remembered ones are deleted", function()
+   local list, made = { is_reversed = true }, {}
+   local run = simulation.run_of_list({ key = "id", overlap = "10m" }, list, 100)
+   for round = 0, 25 do
+      local count = #made
+      grow(made, round == 0 and 1000 or 100, 1.7e12)
+      table.move(made, count + 1, #made, #list + 1, list)
+      run:live(run.api.now + 10000)
+      for k = 1, 10 do table.remove(list, #list - 7 * k) end
+      run:live(run.api.now + 10000)
+   end
+   assert.equal(#made, #run.records)
+end)

@@ -38,7 +38,8 @@ it("each version of a key in a feed comes once", function()
       return "[" .. table.concat(list, ",", at + 1, last) .. "]",
          { link = ("<?after=%d>; rel=next"):format(last) }
    end))
-   run:live(run.api.now + 100000)
+   for calls = 10, 60, 3 do run:live(run.api.now + 20000, calls) end
+   run:live(run.api.now + 300000)
    assert.same(list, run.records)
 end)
 
@@ -53,5 +54,34 @@ it("an id that comes on several pages is no name", function()
          run:live(run.api.now + 30000)
       end
       assert.same({ 150, {} }, { #run.records, run.warnings })
+   end
+end)
+
+it("a record of a feed comes again if it returns to an earlier text", function()
+   for _, case in ipairs { { true, 0, 15000 }, { true, 25, 5000 }, { false, 25, 5000 },
+      { false, 0, 15000 }, { false, 15, 15000 } } do
+      local lists_only_last, others, every_ms = unpack(case)
+      local list, places, states = {}, {}, { "open", "closed", "open", "closed" }
+      local function put(id, state)
+         if lists_only_last and places[id] then list[places[id]] = false end
+         list[#list + 1], places[id] = ('{"id":%d,"state":"%s"}'):format(id, state), #list + 1
+      end
+      local api = simulation.played_api({ key = "id" }, function(path)
+         local at, texts = tonumber(path:match("after=(%d+)") or 0), {}
+         while at < #list and #texts < 20 do at, texts[#texts + 1] = at + 1, list[at + 1] or nil end
+         return "[" .. table.concat(texts, ",") .. "]",
+            { link = ("<?after=%d>; rel=next"):format(at) }
+      end)
+      for id = 1, 100 do put(id, "new") end
+      local run, pass, due, changes = simulation.new(api), api.pass, api.now + 30000, 0
+      function api.pass(_, ms)
+         pass(api, ms)
+         if changes == #states or api.now < due then return end
+         due, changes = api.now + every_ms, changes + 1
+         put(0, states[changes])
+         for _ = 1, others do put(#list + 1, "new") end
+      end
+      run:live(api.now + 200000)
+      assert.equal(#list, #run.records, others .. " " .. every_ms)
    end
 end)

@@ -362,6 +362,14 @@ function Cursor:examine(items, pass, look)
       .. "fields is not read"):format(names) or nil
 end
 
+--- The entry that came last of those with the same id.
+---@param entry tidemill.CursorEntry
+---@return tidemill.CursorEntry
+function Cursor:newest_version(entry)
+   local list = self.by.digest[entry.digest]
+   return list and list[#list] or entry
+end
+
 ---@param item tidemill.CursorItem matched
 ---@return tidemill.CursorEntry? entry of the version that it replaces
 local function find_replaced(item)

@@ -12,6 +12,7 @@ local M = {}
 local PAGES_KEPT = 2 -- settled ones, in case pages shift
 local ANCHORS = 300 -- settled records at which a pass from the head can stop
 local YOUNG_ANCHORS_MAX = 100 -- a late record among them is missed
+local LATE_RECORDS_MAX = 3 -- in a row, near the oldest known ones
 local INDEX_MAX = 1e9
 
 ---@param s tidemill.PolledApi
@@ -66,18 +67,18 @@ M.items, M.check = identity.items, order.check
 
 -- --- the records ---
 
---- The entries at which a pass from the head must stop, because forgotten records follow: the
---- oldest ones. If the pass repeats the beginning of a backlog, the entries from its first attempt
---- are left out, because unread records follow them.
+--- The oldest third of the entries, numbered from the oldest. Forgotten records follow them. If the
+--- pass repeats the beginning of a backlog, the entries from its first attempt are left out,
+--- because unread records follow them.
 ---@param s tidemill.PolledApi
----@return table<tidemill.CursorEntry, true>
+---@return table<tidemill.CursorEntry, integer>
 local function anchors_of(s)
    if s.met.anchors then return s.met.anchors end
    local anchors, entries, backlog_ms = {}, {}, s.pass.backlog_ms or math.huge
    for _, entry in ipairs(s.cursor.floor and s.cursor:sorted() or {}) do
       entries[#entries + 1] = entry.ms < backlog_ms and entry or nil
    end
-   for i = 1, math.min(math.ceil(#entries / 3), YOUNG_ANCHORS_MAX) do anchors[entries[i]] = true end
+   for i = 1, math.ceil(#entries / 3) do anchors[entries[i]] = i end
    s.met.anchors = anchors
    return anchors
 end
@@ -91,12 +92,27 @@ local function has_anchor(s, items, reads_all)
    local anchors = anchors_of(s)
    for _, item in ipairs(items) do
       local entry = item.entry
-      if entry and not entry.is_met
-         and (anchors[entry] or not reads_all and s.cursor:is_settled(entry)) then
-         return true
+      if entry and not entry.is_met then
+         local is_oldest = (anchors[entry] or math.huge) <= YOUNG_ANCHORS_MAX
+         if is_oldest or not reads_all and s.cursor:is_settled(entry) then return true end
       end
    end
    return false
+end
+
+--- Whether a pass from the head has left the known records. The very oldest may all be deleted.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+---@param last_known integer
+---@return boolean
+local function is_past_known(s, pass, items, last_known)
+   local anchors = anchors_of(s)
+   for _, item in ipairs(items) do
+      if item.entry and anchors[item.entry] then pass.is_near_floor = true end
+   end
+   if not (pass.is_near_floor and items[1]) then return false end
+   return last_known == 0 or #items - last_known > LATE_RECORDS_MAX
 end
 
 ---@param items tidemill.CursorItem[]
@@ -134,7 +150,7 @@ local function rank_from_head(s, pass, items)
       item.rank = ("%012d%09d"):format(pass.number, INDEX_MAX - pass.index - i)
       if item.entry then last_known = i end
    end
-   local is_at_anchor = has_anchor(s, items, reads_all)
+   local is_at_anchor = has_anchor(s, items, reads_all) or is_past_known(s, pass, items, last_known)
    if last then
       pass.ends_with_new = reads_all and not last.entry
       pass.is_over = is_at_anchor or not pass.is_thorough and last.entry and not last.entry.is_met
@@ -297,7 +313,8 @@ end
 local function have_records_left(s, pass)
    local have_left = false
    for _, entry in ipairs(s.cursor.entries) do
-      if not entry.is_met and entry.rank > (pass.from or "") and not s.gone[entry] then
+      local is_missed = not entry.is_met and entry.rank > (pass.from or "") and not s.gone[entry]
+      if is_missed and s.cursor:newest_version(entry) == entry then
          have_left, s.gone[entry] = true, true
       end
    end

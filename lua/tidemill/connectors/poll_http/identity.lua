@@ -185,13 +185,70 @@ local function pass_over_edits(api, items, count)
    end
 end
 
+--- Whether a pass has yet to come to an entry.
+---@param pass tidemill.PagePass
+---@param entry tidemill.CursorEntry
+---@return boolean
+local function is_ahead(pass, entry)
+   return not (pass.is_at_tip or entry.is_met) and entry.rank > (pass.from or "")
+end
+
+--- Where the known records of a page end: at the last that is in its newest version, and that the
+--- pass has yet to come to, or that no new record precedes.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+---@return integer count
+local function count_known(s, pass, items)
+   local count, has_new = 0, false
+   for i, item in ipairs(items) do
+      local newest = item.entry and s.cursor:newest_version(item.entry)
+      has_new = has_new or not newest
+      if newest and newest.version == item.version and (is_ahead(pass, newest) or not has_new) then
+         count = i
+      end
+   end
+   return count
+end
+
+--- Whether an earlier text of a record cannot be in its old place. A feed that lists only last
+--- versions has none, and any other has it in front of the newest.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param entry tidemill.CursorEntry of that text
+---@param is_last_page boolean
+---@return boolean
+local function is_out_of_place(s, pass, entry, is_last_page)
+   if not is_ahead(pass, entry) then return true end
+   return is_last_page and not (s.api.has_shared_ids or s.cursor:newest_version(entry).is_met)
+end
+
+--- In a feed, a record may return to an earlier text: open, closed, open. That is a new version.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+local function find_returns(s, pass, items)
+   local known, has_new, renewed = count_known(s, pass, items), false, {}
+   for i, item in ipairs(items) do
+      local entry = i > known and item.id and not item.is_hidden and item.entry
+      local current = entry and (renewed[item.digest] or s.cursor:newest_version(entry).version)
+      if entry and item.version ~= current
+         and (has_new or is_out_of_place(s, pass, entry, #items < s.api.largest)) then
+         item.entry = nil
+      end
+      if not item.entry then has_new, renewed[item.digest] = true, item.version end
+   end
+end
+
 --- Learn from the changed records of a page. Those that were only edited count as known.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[] matched
 function M.review(s, pass, items)
    local api = s.api
-   if s.o.cursor or api.has_shared_ids then return end
+   if s.o.cursor then return end
+   if s:is_feed() and not pass.backlog_ms then find_returns(s, pass, items) end
+   if api.has_shared_ids then return end
    if has_further_versions(items) then api.has_shared_ids = true end
    if api.order and not api.has_edits_in_place and has_edit_in_place(s, items) then
       api.has_edits_in_place = true

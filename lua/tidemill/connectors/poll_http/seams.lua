@@ -294,7 +294,8 @@ end
 ---@return boolean may_take this page
 local function miss_trail(s, pass, is_refused)
    if is_refused and s.net.now() - pass.trail.ms < TOKEN_LIFE_MS_MIN then
-      lose_trail(s, pass, "the API refuses to send the previous page again")
+      pass.trail = nil
+      if is_backlog(s, pass) then lose_trail(s, pass, "the API refuses to send a page again") end
       return true
    end
    M.search(s, pass)
