@@ -50,7 +50,7 @@ for name, paging in pairs(PAGINGS) do
 end
 
 it("each record comes once, however the API behaves", function()
-   local seeds = os.getenv("BACKLOG_SEEDS") or "37 242 268 269 881 1008"
+   local seeds = os.getenv("BACKLOG_SEEDS") or "37 242 268 269 881 1008 1036"
    simulation.check_seeds(seeds, simulation.run_backlog)
 end)
 

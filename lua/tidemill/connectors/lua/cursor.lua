@@ -72,6 +72,7 @@ M.ENTRIES_BETWEEN_PASSES = 2000
 local MARKS_BYTES_MAX, GROUPS_MAX = 6 * 1024, 40
 local RESTLESS_CHANGES, LOOKS_MAX = 3, 8
 local KEPT_TEXT_BYTES_MAX = 2048
+local SUPERSEDED = ("="):rep(digest.SIZE) -- in the place of the digest of an id
 local NONE, LOWEST = {}, { rank = "" }
 
 -- --- entries ---
@@ -362,18 +363,36 @@ function Cursor:examine(items, pass, look)
       .. "fields is not read"):format(names) or nil
 end
 
---- The entry that came last of those with the same id.
+--- Whether a later version of the record has an entry of its own.
 ---@param entry tidemill.CursorEntry
----@return tidemill.CursorEntry
-function Cursor:newest_version(entry)
-   local list = self.by.digest[entry.digest]
-   return list and list[#list] or entry
+---@return boolean
+function M.is_superseded(entry) return entry.digest == SUPERSEDED end
+
+--- The entry of a record's newest version, if an item is that version.
+---@param item tidemill.CursorItem matched
+---@return tidemill.CursorEntry?
+function Cursor:find_newest(item)
+   for _, entry in ipairs(self.by.digest[item.digest] or NONE) do
+      if entry.version == item.version then return entry end
+   end
+   return nil
 end
 
+--- The entry for a new version of a record.
+---@package
 ---@param item tidemill.CursorItem matched
----@return tidemill.CursorEntry? entry of the version that it replaces
-local function find_replaced(item)
-   return item.has_key and not item.keeps_earlier and item.earlier or nil
+---@param now number
+---@return tidemill.CursorEntry
+function Cursor:renew(item, now)
+   if item.keeps_earlier then
+      for _, old in ipairs(self.by.digest[item.digest] or NONE) do old.digest = SUPERSEDED end
+      self.by.digest[item.digest] = nil
+   elseif item.has_key and item.earlier then
+      return item.earlier
+   end
+   local entry = { digest = item.digest, version = item.version, ms = now, rank = "", number = 0 }
+   self:add(entry)
+   return entry
 end
 
 --- Remember a record that was matched.
@@ -381,18 +400,17 @@ end
 ---@param now number
 ---@return boolean is_new
 function Cursor:take(item, now)
-   local entry = item.entry or find_replaced(item)
+   local entry = item.entry or self:renew(item, now)
    local is_kept = not (self.is_calm or self.restless) and #item.text <= KEPT_TEXT_BYTES_MAX
-   if not entry then
-      entry = { digest = item.digest, version = item.version, ms = now, rank = "", number = 0 }
-      self:add(entry)
+   if entry.digest ~= item.digest and entry.digest ~= SUPERSEDED then
+      entry.digest = item.digest
+      enter(self.by.digest, item.digest, entry)
    end
-   if entry.digest ~= item.digest then enter(self.by.digest, item.digest, entry) end
    if entry.version ~= item.version and (not item.entry or entry.version == digest.UNKNOWN) then
       entry.version = item.version
       enter(self.by.version, item.version, entry)
    end
-   entry.digest, entry.rank, entry.place, entry.is_met = item.digest, item.rank, item.place, true
+   entry.rank, entry.place, entry.is_met = item.rank, item.place, true
    entry.item = is_kept and { text = item.text, salt = item.salt } or nil
    local is_new = not item.entry
    item.entry = entry

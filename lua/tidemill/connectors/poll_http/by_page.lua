@@ -3,6 +3,7 @@
 ---
 --- If the oldest come first, a pass goes from a recent page to the end. If the newest come first,
 --- it goes from the first page, the *head*, to records that are known.
+local cursor = require "tidemill.connectors.lua.cursor"
 local identity = require "tidemill.connectors.poll_http.identity"
 local order = require "tidemill.connectors.poll_http.order"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
@@ -314,7 +315,7 @@ local function have_records_left(s, pass)
    local have_left = false
    for _, entry in ipairs(s.cursor.entries) do
       local is_missed = not entry.is_met and entry.rank > (pass.from or "") and not s.gone[entry]
-      if is_missed and s.cursor:newest_version(entry) == entry then
+      if is_missed and not cursor.is_superseded(entry) then
          have_left, s.gone[entry] = true, true
       end
    end

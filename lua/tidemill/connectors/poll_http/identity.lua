@@ -1,5 +1,6 @@
 --- How records are told apart in a list whose places are opaque (by_page.lua), and whether one that
 --- has changed is a new version.
+local cursor = require "tidemill.connectors.lua.cursor"
 local json_text = require "tidemill.connectors.lua.json_text"
 local scale = require "tidemill.connectors.poll_http.scale"
 
@@ -195,48 +196,41 @@ end
 
 --- Where the known records of a page end: at the last that is in its newest version, and that the
 --- pass has yet to come to, or that no new record precedes.
----@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
 ---@return integer count
-local function count_known(s, pass, items)
+local function count_known(pass, items)
    local count, has_new = 0, false
    for i, item in ipairs(items) do
-      local newest = item.entry and s.cursor:newest_version(item.entry)
-      has_new = has_new or not newest
-      if newest and newest.version == item.version and (is_ahead(pass, newest) or not has_new) then
+      local entry = item.entry
+      has_new = has_new or not entry
+      if entry and not cursor.is_superseded(entry) and (is_ahead(pass, entry) or not has_new) then
          count = i
       end
    end
    return count
 end
 
---- Whether an earlier text of a record cannot be in its old place. A feed that lists only last
---- versions has none, and any other has it in front of the newest.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param entry tidemill.CursorEntry of that text
----@param is_last_page boolean
+--- Whether an item has an id and an entry, and is in its place on a page.
+---@param item tidemill.CursorItem
 ---@return boolean
-local function is_out_of_place(s, pass, entry, is_last_page)
-   if not is_ahead(pass, entry) then return true end
-   return is_last_page and not (s.api.has_shared_ids or s.cursor:newest_version(entry).is_met)
-end
+local function is_named(item) return item.entry ~= nil and item.id ~= nil and not item.is_hidden end
 
---- In a feed, a record may return to an earlier text: open, closed, open. That is a new version.
+--- In a feed, a record may return to an earlier text: open, closed, open. That is a new version if
+--- it follows the known records, and cannot be in its old place. A feed that lists all versions has
+--- that place in front of the newest, which a full page may leave to the next.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
 local function find_returns(s, pass, items)
-   local known, has_new, renewed = count_known(s, pass, items), false, {}
-   for i, item in ipairs(items) do
-      local entry = i > known and item.id and not item.is_hidden and item.entry
-      local current = entry and (renewed[item.digest] or s.cursor:newest_version(entry).version)
-      if entry and item.version ~= current
-         and (has_new or is_out_of_place(s, pass, entry, #items < s.api.largest)) then
-         item.entry = nil
+   local is_at_end, renewed = #items < s.api.largest and not s.api.has_shared_ids, {}
+   for i = count_known(pass, items) + 1, #items do
+      local item, entry = items[i], items[i].entry
+      local is_old = is_named(item) and (cursor.is_superseded(entry) or renewed[item.digest])
+      if is_old and (is_at_end or not is_ahead(pass, entry)) then
+         item.entry = not renewed[item.digest] and s.cursor:find_newest(item) or nil
       end
-      if not item.entry then has_new, renewed[item.digest] = true, item.version end
+      if not item.entry then is_at_end, renewed[item.digest] = true, true end
    end
 end
 

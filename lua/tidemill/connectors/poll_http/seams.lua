@@ -188,6 +188,20 @@ local function without_forgotten(s, places, items, first)
    return kept
 end
 
+--- The first page of a pass may begin below the floor, and then the trail does too.
+---@param s tidemill.PolledApi
+---@param places table<string, integer>
+---@param items tidemill.CursorItem[] of the page that a search has found
+---@param first integer where the trail begins
+---@return integer first where its remembered records begin
+local function skip_forgotten(s, places, items, first)
+   if may_grow_in_front(s) then return first end
+   while items[first] and places[mark_of(items[first])] and not is_remembered(items[first]) do
+      first = first + 1
+   end
+   return first
+end
+
 --- What tells that a record is on a page: its version, and its key if no other record has that.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[]
@@ -325,6 +339,7 @@ function M.check(s, pass, page, items)
    end
    first = find_trail(places, items)
    if first then
+      if not trail.request then first = skip_forgotten(s, places, items, first) end
       items = without_forgotten(s, places, items, first)
       s.cursor:match(items, pass)
    end
