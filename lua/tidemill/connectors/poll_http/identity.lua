@@ -211,10 +211,10 @@ local function count_known(pass, items)
    return count
 end
 
---- Whether an item has an id and an entry, and is in its place on a page.
+--- The entry of an item that has an id, and is in its place on a page.
 ---@param item tidemill.CursorItem
----@return boolean
-local function is_named(item) return item.entry ~= nil and item.id ~= nil and not item.is_hidden end
+---@return tidemill.CursorEntry?
+local function entry_of(item) return item.id and not item.is_hidden and item.entry or nil end
 
 --- In a feed, a record may return to an earlier text: open, closed, open. That is a new version if
 --- it follows the known records, and cannot be in its old place. A feed that lists all versions has
@@ -225,9 +225,9 @@ local function is_named(item) return item.entry ~= nil and item.id ~= nil and no
 local function find_returns(s, pass, items)
    local is_at_end, renewed = #items < s.api.largest and not s.api.has_shared_ids, {}
    for i = count_known(pass, items) + 1, #items do
-      local item, entry = items[i], items[i].entry
-      local is_old = is_named(item) and (cursor.is_superseded(entry) or renewed[item.digest])
-      if is_old and (is_at_end or not is_ahead(pass, entry)) then
+      local item, entry = items[i], entry_of(items[i])
+      if entry and (cursor.is_superseded(entry) or renewed[item.digest])
+         and (is_at_end or not is_ahead(pass, entry)) then
          item.entry = not renewed[item.digest] and s.cursor:find_newest(item) or nil
       end
       if not item.entry then is_at_end, renewed[item.digest] = true, true end
