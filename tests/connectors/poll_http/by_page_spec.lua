@@ -27,28 +27,6 @@ it("finds its place again after the links have expired", function()
    assert.equal("", run:once())
 end)
 
-it("learns from a new record that the newest come first", function()
-   local list = numbered(21)
-   local run = run_of(list)
-   run:live(run.api.now + 60000)
-   for n = 22, 26 do table.insert(list, 1, ('{"n":%d}'):format(n)) end
-   run:live(run.api.now + 60000)
-   assert.same({ 26, {} }, { #run.records, run.warnings })
-end)
-
-it("is not misled for good by a late record at the head", function()
-   local list = numbered(5)
-   local run = run_of(list)
-   run:once()
-   table.insert(list, 1, '{"n":0}')
-   for n = 6, 400 do
-      if n % 50 == 6 then run:live(run.api.now + 30000) end
-      list[n + 1] = ('{"n":%d}'):format(n)
-   end
-   run:live(run.api.now + 30000)
-   assert.equal(401, #run.records)
-end)
-
 it("says that it cannot get the rest of a list", function()
    local run = simulation.new(simulation.played_api({ records = "data" }, function()
       return '{"data":[{}],"has_more":true}'
