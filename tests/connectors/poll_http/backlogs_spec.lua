@@ -67,16 +67,33 @@ it("a job that has caught up does not read all again, however full its position 
 end)
 
 it("a record that is late among almost 2,000 new ones comes, if the newest are first", function()
+   for _, case in ipairs { { 1900, 650, 1 }, { 1980, 410, 1 }, { 1980, 420, 12 },
+      { 1500, 450, 130 } } do
+      local count, at, run_length = unpack(case)
+      local list, late = { is_reversed = true }, {}
+      local run = simulation.run_of_list({ key = "id" }, list, 50)
+      grow(list, 400, run.api.now)
+      run:live(run.api.now + 60000)
+      grow(list, count, run.api.now)
+      for i = 1, run_length do late[i] = table.remove(list, at) end
+      run:once()
+      for i, record in ipairs(late) do table.insert(list, at + i - 1, record) end
+      run:live(run.api.now + 60000)
+      assert.same({ #list, {} }, { #run.records, run.warnings }, at)
+   end
+end)
+
+it("says so if one may be late just below those that it remembers", function()
    local list = { is_reversed = true }
    local run = simulation.run_of_list({ key = "id" }, list, 100)
+   local pass, due = run.api.pass, run.api.now + 60000
+   function run.api.pass(api, ms)
+      pass(api, ms)
+      if api.now > due and #list == 400 then grow(list, 2000, api.now) end
+   end
    grow(list, 400, run.api.now)
-   run:live(run.api.now + 60000)
-   grow(list, 1900, run.api.now)
-   local late = table.remove(list, 650)
-   run:once()
-   table.insert(list, 650, late)
-   run:live(run.api.now + 60000)
-   assert.same({ 2300, late }, { #run.records, run.records[2300] })
+   run:live(due + 60000)
+   assert.matches("appears late", run.warnings.short_overlaps)
 end)
 
 it("forgotten records do not come again if the oldest remembered ones are deleted", function()

@@ -167,16 +167,18 @@ it("a record that is listed twice is no trail", function()
 end)
 
 it("tokens that can be used only once lead to a warning, and no search", function()
-   local world, used = new_world(KINDS.ids, true), {}
-   world:add(COUNT)
-   local answer = world.run.api.answer
-   function world.run.api.answer(api, url)
-      if not url:find("at=") then used = {} end
-      if used[url] then return 400, {}, "" end
-      used[url] = true
-      return answer(api, url)
+   for _, count in ipairs { 1000, 1800, COUNT } do
+      local world, used = new_world(KINDS.ids, true), {}
+      world:add(count)
+      local answer = world.run.api.answer
+      function world.run.api.answer(api, url)
+         if not url:find("at=") then used = {} end
+         if used[url] then return 400, {}, "" end
+         used[url] = true
+         return answer(api, url)
+      end
+      world:check(count > 1000 and "shifted_pages" or nil)
    end
-   world:check "shifted_pages"
 end)
 
 it("says so if all records near its place are gone", function()
@@ -247,6 +249,29 @@ it("a field that differs in each answer repeats nothing", function()
       end
       world:live()
       assert.same({ COUNT }, { #world.run.records, world.run.warnings.shifted_pages })
+   end
+end)
+
+it("the seam is checked at which such a field turns up, or the job says that it is not", function()
+   for _, padding in ipairs { 0, 3000 } do -- of a long record, only a digest is kept
+      local world, answers, began = new_world(KINDS.ids, false), 0, nil
+      world:add(COUNT)
+      world.list[1500] = world.list[1500]:gsub("}", ',"x":"' .. ("x"):rep(padding) .. '"}')
+      local late, index = table.remove(world.list, 1601), 1700
+      function world.list.on_request(at)
+         answers, began = answers + 1, began or world.run.api.now
+         if late and at == 1600 and world.run.api.now > began then -- after the wait for overlap
+            table.insert(world.list, 1601, late)
+            world:delete(10, 1)
+            late = nil
+         end
+         world.list[index] = ('{"id":"x","time":%d,"age":%d}'):format(1.7e9 + index + 1, answers)
+      end
+      world:live()
+      local warnings = world.run.warnings
+      assert(warnings.restless_fields)
+      assert.equal(padding > 0, warnings.shifted_pages ~= nil)
+      if padding == 0 then assert.equal(COUNT, #world.run.records) end
    end
 end)
 

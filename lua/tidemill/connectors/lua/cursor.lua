@@ -47,7 +47,7 @@ local M = {}
 ---@field digest string
 ---@field version string
 ---@field ms number when it was first seen
----@field number integer orders entries of one rank
+---@field number integer orders entries of one rank, as they were last read
 ---@field is_met boolean? in this pass
 ---@field item tidemill.CursorItem? until it is known whether fields are restless
 
@@ -62,7 +62,7 @@ local M = {}
 ---@field package is_probed boolean? for restless fields
 ---@field package is_calm boolean? a changed record has stayed the same
 ---@field package by table<string, table<string, tidemill.CursorEntry[]>> the indexes
----@field package count integer of all entries so far
+---@field package count integer the highest number so far
 local Cursor = {}
 Cursor.__index = Cursor
 
@@ -97,7 +97,7 @@ end
 --- Keep only some entries.
 ---@param is_kept fun(entry: tidemill.CursorEntry): boolean?
 function Cursor:filter(is_kept)
-   local all = self.entries
+   local all = self:sorted()
    self.entries, self.by = {}, { digest = {}, version = {} }
    for _, entry in ipairs(all) do
       if is_kept(entry) then self:add(entry) end
@@ -276,13 +276,17 @@ end
 
 --- Leave some fields out of all versions.
 ---@param names table<string, true>
+---@return table<string, string> versions the new one of each entry, by the old one
 function Cursor:ignore(names)
+   local versions = {}
    self.restless = self.restless or {}
    for name in pairs(names) do self.restless[name] = true end
    for _, entry in ipairs(self.entries) do
-      entry.version = entry.item and self:version_of(entry.item) or digest.UNKNOWN
+      local version = entry.item and self:version_of(entry.item) or digest.UNKNOWN
+      versions[entry.version], entry.version = version, version
    end
    self:filter(function() return true end) -- for the indexes
+   return versions
 end
 
 --- The fields of a record that have changed at each look.
@@ -350,17 +354,18 @@ end
 ---@param look fun(): tidemill.CursorItem[] waits for M.LOOK_MS, and reads the page again
 ---@return tidemill.CursorItem[] items of the last look
 ---@return string? warning if it has found restless fields
+---@return table<string, string>? versions then, as from Cursor:ignore
 function Cursor:examine(items, pass, look)
    self:match(items, pass)
    if self.is_calm then return items end
    local restless
    items, restless = self:find_restless(items, pass, look)
    if not restless then return items end
-   self:ignore(restless)
+   local versions = self:ignore(restless)
    self:match(items, pass)
    local names = table.concat(sorted_keys(restless), ", ")
    return items, names ~= "" and ("records differ in each answer in: %s. A change of only these "
-      .. "fields is not read"):format(names) or nil
+      .. "fields is not read"):format(names) or nil, versions
 end
 
 --- Whether a later version of the record has an entry of its own.
@@ -410,7 +415,8 @@ function Cursor:take(item, now)
       entry.version = item.version
       enter(self.by.version, item.version, entry)
    end
-   entry.rank, entry.place, entry.is_met = item.rank, item.place, true
+   self.count = self.count + 1
+   entry.rank, entry.place, entry.number, entry.is_met = item.rank, item.place, self.count, true
    entry.item = is_kept and { text = item.text, salt = item.salt } or nil
    local is_new = not item.entry
    item.entry = entry
@@ -450,7 +456,7 @@ function Cursor:is_ripe(seen_ms, now) return seen_ms + self.overlap <= now end
 ---@return boolean
 function Cursor:is_settled(entry) return self:is_ripe(entry.ms, self.settled_ms) end
 
---- Whether the end of a pass would forget entries that are not settled, if it took a page.
+--- Whether the end of a pass would leave no settled entry, if it took a page.
 ---@param items tidemill.CursorItem[] matched
 ---@return boolean
 function Cursor:would_overflow(items)
@@ -458,7 +464,7 @@ function Cursor:would_overflow(items)
    if #self.entries + #items <= M.ENTRIES_BETWEEN_PASSES then return false end
    for _, item in ipairs(items) do count = count + (item.entry and 0 or 1) end
    for _, entry in ipairs(self.entries) do count = count + (self:is_settled(entry) and 0 or 1) end
-   return count > M.ENTRIES_BETWEEN_PASSES
+   return count >= M.ENTRIES_BETWEEN_PASSES
 end
 
 --- Whether a pass from the floor would settle something. There is one for each `overlap` at most.
@@ -521,7 +527,8 @@ function Cursor:finish(began_ms)
    local entries = #self.entries > M.ENTRIES_BETWEEN_PASSES and self:sorted() or NONE
    for i = #entries - M.ENTRIES_BETWEEN_PASSES, 1, -1 do
       if entries[i].place ~= nil then
-         is_whole = is_whole and self:is_ripe(entries[i].ms, began_ms or self.settled_ms)
+         local seen_ms = math.max(entries[i].ms, entries[i + 1].ms) -- one may appear between them
+         is_whole = is_whole and self:is_ripe(seen_ms, began_ms or self.settled_ms)
          self:raise(mark_of(entries[i]))
          break
       end

@@ -22,7 +22,7 @@ end
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] matched
 ---@return boolean
-local function is_backlog(s, items)
+local function begins_backlog(s, items)
    local is_small = (s.pass.news or 0) + #items <= cursor.ENTRIES_BETWEEN_PASSES
    if not items[1] or s.pass.is_seeking or s.has_caught_up and is_small then return false end
    return s.cursor:would_overflow(items)
@@ -44,7 +44,7 @@ end
 ---@return boolean is_postponed
 function M.postpone(s, items)
    local pass, c = assert(s.pass), s.cursor
-   if pass.backlog_ms or not (is_backlog(s, items) and can_begin_again(s, items)) then
+   if pass.backlog_ms or not (begins_backlog(s, items) and can_begin_again(s, items)) then
       return false
    end
    local waits = must_wait(s, items)

@@ -4,6 +4,7 @@
 --- If the oldest come first, a pass goes from a recent page to the end. If the newest come first,
 --- it goes from the first page, the *head*, to records that are known.
 local cursor = require "tidemill.connectors.lua.cursor"
+local edits = require "tidemill.connectors.poll_http.edits"
 local identity = require "tidemill.connectors.poll_http.identity"
 local order = require "tidemill.connectors.poll_http.order"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
@@ -12,8 +13,6 @@ local M = {}
 
 local PAGES_KEPT = 2 -- settled ones, in case pages shift
 local ANCHORS = 300 -- settled records at which a pass from the head can stop
-local YOUNG_ANCHORS_MAX = 100 -- a late record among them is missed
-local LATE_RECORDS_MAX = 3 -- in a row, near the oldest known ones
 local INDEX_MAX = 1e9
 
 ---@param s tidemill.PolledApi
@@ -94,26 +93,48 @@ local function has_anchor(s, items, reads_all)
    for _, item in ipairs(items) do
       local entry = item.entry
       if entry and not entry.is_met then
-         local is_oldest = (anchors[entry] or math.huge) <= YOUNG_ANCHORS_MAX
-         if is_oldest or not reads_all and s.cursor:is_settled(entry) then return true end
+         if anchors[entry] == 1 or not reads_all and s.cursor:is_settled(entry) then return true end
       end
    end
    return false
 end
 
---- Whether a pass from the head has left the known records. The very oldest may all be deleted.
+--- How many records lie between a page and the next known one that the pass has not come to.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[] of that page
+---@return integer? count nil if there is none within as many records as a position remembers
+local function count_to_known(s, page, items)
+   local count, on_page = 0, {}
+   for _, item in ipairs(items) do on_page[item.entry or item] = true end
+   for later in s:look_ahead(page) do
+      for _, item in ipairs(later) do
+         local entry = item.entry
+         if entry and not (entry.is_met or on_page[entry]) then return count end
+         count = count + 1
+      end
+      if count >= cursor.ENTRIES_BETWEEN_PASSES then break end
+   end
+   return nil
+end
+
+--- Whether a pass from the head has left the known records, although it has met no anchor: those
+--- may be deleted. Unknown records near the floor are late if a known one follows, else forgotten.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
----@param last_known integer
 ---@return boolean
-local function is_past_known(s, pass, items, last_known)
-   local anchors = anchors_of(s)
+local function is_past_known(s, pass, page, items)
+   local anchors, met = anchors_of(s), s.met
    for _, item in ipairs(items) do
       if item.entry and anchors[item.entry] then pass.is_near_floor = true end
    end
-   if not (pass.is_near_floor and items[1]) then return false end
-   return last_known == 0 or #items - last_known > LATE_RECORDS_MAX
+   if not (pass.is_near_floor and items[1]) or items[#items].entry then return false end
+   if pass.index + #items <= (met.late_until or 0) then return false end
+   local count = count_to_known(s, page, items)
+   met.late_until = count and pass.index + #items + count
+   return not count
 end
 
 ---@param items tidemill.CursorItem[]
@@ -143,15 +164,16 @@ end
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
+---@param page tidemill.PageAnswer
 ---@return fun(i: integer): boolean
-local function rank_from_head(s, pass, items)
+local function rank_from_head(s, pass, items, page)
    local c, last_known, last = s.cursor, 0, items[#items]
    local reads_all = not (s.api.is_sure or c.floor) and #c.entries <= ANCHORS
    for i, item in ipairs(items) do
       item.rank = ("%012d%09d"):format(pass.number, INDEX_MAX - pass.index - i)
       if item.entry then last_known = i end
    end
-   local is_at_anchor = has_anchor(s, items, reads_all) or is_past_known(s, pass, items, last_known)
+   local is_at_anchor = has_anchor(s, items, reads_all) or is_past_known(s, pass, page, items)
    if last then
       pass.ends_with_new = reads_all and not last.entry
       pass.is_over = is_at_anchor or not pass.is_thorough and last.entry and not last.entry.is_met
@@ -230,14 +252,15 @@ end
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
+---@param page tidemill.PageAnswer
 ---@return fun(i: integer): boolean is_forgotten whether a record was given, and then forgotten
-function M.forgotten(s, pass, items)
+function M.forgotten(s, pass, items, page)
    local api, first_known = s.api, nil
    if pass.is_sweep then pass_over_changes(s, pass, items) end
-   identity.review(s, pass, items)
+   edits.review(s, pass, page, items)
    if api.order == "falling" then
       note_nameless_behind(s.met, items)
-      return rank_from_head(s, pass, items)
+      return rank_from_head(s, pass, items, page)
    end
    api.count = api.count + 1
    for i, item in ipairs(items) do

@@ -1,6 +1,5 @@
 --- Finds out whether the oldest or the newest records come first, in a list whose places are opaque
 --- (by_page.lua). Ids and times may show that. Else it is where the list grows.
-local answers = require "tidemill.connectors.poll_http.answers"
 local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
@@ -43,19 +42,18 @@ local function find_shift(head, items)
    return nil
 end
 
---- Read a page without taking its records. Empty ones are passed.
+--- Polled:look, where a refusal is an error.
 ---@param s tidemill.PolledApi
 ---@param request tidemill.PageRequest
 ---@return tidemill.PageAnswer
 ---@return tidemill.CursorItem[]
 local function look(s, request)
-   local page = answers.find(s.o, s.net, request)
-   local items = s:way().items(s, page, request)
-   s.cursor:match(items)
-   return page, items
+   local items, page = s:look(request)
+   if not items then error(page, 0) end
+   return page --[[@as tidemill.PageAnswer]], items
 end
 
---- Whether records have come in front of those that were first.
+--- Whether new records now precede those that were first.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer the head
 ---@param items tidemill.CursorItem[]
@@ -83,7 +81,7 @@ local function keep_head(s, items)
 end
 
 --- The order that the ids or times of a page show. A few falling records do not outweigh a rising
---- order: an old record that was changed may have moved behind newer ones.
+--- order, since a change may have moved an old record to the end.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer
 ---@return "rising"|"falling"|nil
@@ -142,7 +140,7 @@ end
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
----@return "take"|"anew" verdict "anew": begin another pass
+---@return "take"|"anew" verdict "anew" if the order has turned, and the pass must begin again
 function M.check(s, pass, page, items)
    look_for_time(s, page)
    if s.api.order == "falling" then return "take" end

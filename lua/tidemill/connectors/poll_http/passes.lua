@@ -31,6 +31,7 @@ local M = {}
 ---@field is_linked boolean? it has followed a link or a token
 ---@field trail tidemill.Trail? (seams.lua)
 ---@field has_lost_trail boolean?
+---@field gap string? why a seam was not checked, until that is said
 ---@field pages integer
 ---@field news integer? how many records it has given
 ---@field [string] any
@@ -45,6 +46,7 @@ local M = {}
 ---@field number integer of the last position that was given
 ---@field met table notes on this pass that need not be stored
 ---@field gone table<tidemill.CursorEntry, true> entries whose records have left their page
+---@field doubted_edits table<tidemill.CursorEntry, string> the versions that were warned of
 ---@field is_adopting boolean? the entries are from release 0.4.0
 ---@field has_key boolean? a record has had the field `key`
 ---@field has_swept boolean? in this poll
@@ -69,6 +71,7 @@ local GIVE_MS = 1000
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
 local WITNESSES_MS = 60000 -- how often a position is stored only for its witnesses
+local WEAK_KEYS = { __mode = "k" }
 local EXPIRED = "the API refuses the stored page, so it looks for its last records from the first "
    .. "page on; to save those requests, page by a cursor"
 
@@ -116,8 +119,8 @@ function M.open(o, net, position)
       api = position.api or { largest = 0, given = 0, is_counted = not position.seen },
       cursor = cursor.open(position.cursor, o.overlap, digest.of(o.url:match("%?.*") or "")),
       witnesses = position.witnesses or {}, number = position.number or 0,
-      met = {}, gone = setmetatable({}, { __mode = "k" }), new = {}, new_bytes = 0,
-      given_ms = net.now(),
+      met = {}, gone = setmetatable({}, WEAK_KEYS), doubted_edits = setmetatable({}, WEAK_KEYS),
+      new = {}, new_bytes = 0, given_ms = net.now(),
    }, Polled)
    if position.seen then adopt(s, position) end
    if position.api and position.paging ~= o.paging then
@@ -140,7 +143,7 @@ function Polled:summarize()
    for _, entry in ipairs(c.entries) do is_settled = is_settled and c:is_settled(entry) end
    return mill.json.encode { c.floor and c.floor.place or "", is_settled, self.pass ~= nil,
       api.order or "", api.tip or "", api.stuck_at or "", api.is_list or false, api.head ~= nil,
-      api.census and api.census.request or false, api.first_page ~= nil }
+      api.census and api.census.request or false, api.first_page ~= nil, api.edits or "" }
 end
 
 --- The position may be far larger than a page, so pages are collected.
@@ -213,6 +216,34 @@ function Polled:values_of(page)
          ("the page's last record has no %q; check cursor and records"):format(name))
    end
    return values
+end
+
+--- Read a page without taking its records. Empty pages are passed.
+---@param request tidemill.PageRequest
+---@return tidemill.CursorItem[]? items matched; nil if the server refuses the request
+---@return tidemill.PageAnswer|string page_or_refusal
+function Polled:look(request)
+   local page, refusal = answers.try(self.o, self.net, request, answers.find)
+   if not page then return nil, tostring(refusal) end
+   local items = self:way().items(self, page, request) or {}
+   for _, item in ipairs(items) do item.may_be_twin = nil end
+   self.cursor:match(items)
+   return items, page
+end
+
+--- Iterate over the records of the pages after the one that the pass is at, a page at a time.
+---@param page tidemill.PageAnswer
+---@return fun(): tidemill.CursorItem[]?
+function Polled:look_ahead(page)
+   local request = self.pass.request ---@type tidemill.PageRequest?
+   return function()
+      request = request and self:request_after(page, request)
+      if not request then return nil end
+      local items, answer = self:look(request)
+      if not (items and items[1]) then return nil end
+      page = answer --[[@as tidemill.PageAnswer]]
+      return items
+   end
 end
 
 --- The next request of a walk that takes no records.
@@ -338,15 +369,16 @@ end
 
 --- Take the records of a page that was matched.
 ---@package
+---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
 ---@return integer news
-function Polled:take(items)
+function Polled:take(page, items)
    local pass, c, now, news = assert(self.pass), self.cursor, self.net.now(), 0
    if #items > cursor.ENTRIES_MAX and not items[1].place then
       self.net.fail(("the last page has more than %d records; ask for smaller pages")
          :format(cursor.ENTRIES_MAX))
    end
-   local is_forgotten = self:way().forgotten(self, pass, items)
+   local is_forgotten = self:way().forgotten(self, pass, items, page)
    for i, item in ipairs(items) do
       if item.entry and not item.entry.is_met then pass.has_met_known = true end
       if not is_forgotten(i) and c:take(item, now) then
@@ -408,16 +440,14 @@ function Polled:fetch()
    local items = way.items(self, page, pass.request)
    if not items then return self:make_opaque() end
    if seams.pass_over(self, pass, page, items) then return nil end
-   local warning
-   items, warning = self.cursor:examine(items, pass, function()
+   local warning, versions
+   items, warning, versions = self.cursor:examine(items, pass, function()
       net.pause(cursor.LOOK_MS)
       page = answers.ask(o, net, pass.request)
       return assert(way.items(self, page, pass.request), "the cursor has changed its form")
    end)
-   if warning then
-      net.warn("restless_fields", warning)
-      pass.trail = nil -- its digests have those fields
-   end
+   if warning then net.warn("restless_fields", warning) end
+   if versions then seams.replace_versions(self, pass, versions) end
    self.needs_hearing = reunion.see(self, pass, items)
    if self.needs_hearing then return nil end
    self.api.largest = math.max(self.api.largest, #items)
@@ -451,12 +481,12 @@ function Polled:step()
    local pass = assert(self.pass)
    local items, hidden = seams.check(self, pass, page, all)
    if not items then return end
-   if hidden and hidden[1] then self:take(hidden) end
+   if hidden and hidden[1] then self:take({ records = {}, next = pass.request }, hidden) end
    if self.o.key and items[1] and not self.has_key then
       self.has_key = items[1].has_key
       self.net.expect("key", mill.json.decode(items[1].text))
    end
-   local news = self:take(items)
+   local news = self:take(page, items)
    self:repeat_status(page, news)
    if all[1] then seams.note(self, pass, page, all, news) end
    self:advance(page, all, news)

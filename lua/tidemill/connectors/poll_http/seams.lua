@@ -71,10 +71,40 @@ local function extend(trail, items)
    trail.marks = table.concat(marks):sub(-MARKS_MAX * digest.SIZE)
 end
 
+--- Whether a pass forgets records as it goes, or is about to.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@return boolean
-local function is_backlog(s, pass) return (pass.backlog_ms or s.cursor.ceiling) ~= nil end
+local function is_forgetting(s, pass) return (pass.backlog_ms or s.cursor.ceiling) ~= nil end
+
+---@param s tidemill.PolledApi
+---@param why string
+local function doubt(s, why)
+   s:doubt("shifted_pages", why .. ", so records may be missed or come twice; page by a cursor")
+end
+
+--- Warn of a seam that was not checked, once no later pass is sure to make up for it.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+local function check_gap(s, pass)
+   if pass.gap and (is_forgetting(s, pass) or #s.cursor.entries > ENTRIES_NEAR_LIMIT) then
+      doubt(s, pass.gap)
+      pass.gap = nil
+   end
+end
+
+--- Fields have been left out of all versions. The trail gets the new ones, if they are known.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param versions table<string, string> as from Cursor:ignore
+function M.replace_versions(s, pass, versions)
+   local trail = pass.trail
+   if not trail then return end
+   trail.marks = trail.marks:gsub(("."):rep(digest.SIZE), versions)
+   if not index_of(trail)[digest.UNKNOWN] then return end
+   pass.trail, pass.gap = nil, "a field has begun to differ in each answer"
+   check_gap(s, pass)
+end
 
 --- A pass has taken the records of a page that has some.
 ---@param s tidemill.PolledApi
@@ -83,9 +113,10 @@ local function is_backlog(s, pass) return (pass.backlog_ms or s.cursor.ceiling) 
 ---@param items tidemill.CursorItem[]
 ---@param news integer
 function M.note(s, pass, page, items, news)
+   check_gap(s, pass)
    if pass.has_lost_trail or pass.is_seeking then return end
    local is_crowded = #s.cursor.entries > ENTRIES_OF_CROWD
-   if not (is_backlog(s, pass) or is_crowded and page.next) then return end
+   if not (is_forgetting(s, pass) or is_crowded and page.next) then return end
    if s:is_by_value() and not (page.next or pass.trail) then return end
    local trail = pass.trail or { marks = "", searches = 0, small = 0 }
    extend(trail, items)
@@ -100,23 +131,14 @@ function M.size_of(pass)
    return pass.trail and #pass.trail.marks + 3 * #(pass.request.page or "") or 0
 end
 
---- Check no more seams in this pass.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param why string
-local function lose_trail(s, pass, why)
-   s:doubt("shifted_pages", why .. ", so records may be missed or come twice; page by a cursor")
-   pass.trail, pass.has_lost_trail = nil, true
-end
-
 -- --- the search ---
 
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 local function give_up(s, pass)
    s:jump(assert(pass.trail.resume))
-   pass.recovered_ms = nil
-   lose_trail(s, pass, "the pages have shifted, and it cannot go on from its last records")
+   pass.trail, pass.has_lost_trail, pass.recovered_ms = nil, true, nil
+   doubt(s, "the pages have shifted, and it cannot go on from its last records")
 end
 
 --- Begin to search for the trail.
@@ -169,9 +191,9 @@ local function may_grow_in_front(s) return (s.api.order or "rising") ~= "rising"
 ---@return boolean
 local function is_remembered(item) return (item.entry or item.earlier) ~= nil end
 
---- The records of a page that the pass has not taken and forgotten. One in front of the trail was
---- taken, unless the trail reaches back that far and lacks it. Half of that reach is trusted, since
---- deletions bring older records nearer.
+--- Leave out the records that the pass has taken and forgotten: those before the trail. If the list
+--- grows at its head, an unknown record just before the trail may be new, since the trail would
+--- have it otherwise. That holds for half the trail's length; deletions bring older records nearer.
 ---@param s tidemill.PolledApi
 ---@param places table<string, integer>
 ---@param items tidemill.CursorItem[]
@@ -225,27 +247,16 @@ end
 ---@param items tidemill.CursorItem[] of the next page
 ---@return tidemill.CursorItem[]
 local function find_hidden(s, places, previous, items)
-   local is_ahead, hidden = is_among(s, items), {}
+   local is_on_page, hidden = is_among(s, items), {}
    for _, item in ipairs(previous) do
       local is_seen = item.entry and item.entry.is_met or places[mark_of(item)]
          or item.earlier and places[item.earlier.version]
-      if not (is_seen or is_ahead(item)) then hidden[#hidden + 1], item.is_hidden = item, true end
+      if not (is_seen or is_on_page(item)) then hidden[#hidden + 1], item.is_hidden = item, true end
       while places[mark_of(item)] and hidden[1] and not hidden[#hidden].id do
          hidden[#hidden] = nil
       end
    end
    return hidden
-end
-
----@param s tidemill.PolledApi
----@param request tidemill.PageRequest
----@return tidemill.CursorItem[]? items nil if the server refuses
-local function read_again(s, request)
-   local page = answers.try(s.o, s.net, request, answers.find)
-   local items = page and s:way().items(s, page, request)
-   for _, item in ipairs(items or {}) do item.may_be_twin = nil end
-   s.cursor:match(items or {})
-   return items
 end
 
 --- Whether a known record that slips matters. It would keep its earlier rank, and be forgotten
@@ -266,7 +277,7 @@ end
 local function may_hide(s, pass, page, items)
    local trail = assert(pass.trail)
    if not trail.request or page.next and not items[1] then return false end
-   if not (page.next or is_backlog(s, pass)) then return pass.pages > 1 and watches_known(s) end
+   if not (page.next or is_forgetting(s, pass)) then return pass.pages > 1 and watches_known(s) end
    for _, item in ipairs(items) do
       if not item.entry then return true end
    end
@@ -283,8 +294,8 @@ local function find_trail_again(trail, places, previous)
    return is_last and 1 or find_trail(places, previous)
 end
 
---- A new record in front may have moved a hidden one on to this page again. The next seam shows
---- that. If there may be none, this page is read again at once.
+--- A deletion moves a record to the previous page, and a new record at the head moves it back, so
+--- neither answer has it. The next seam would show it. On what may be the last page, look at once.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -294,9 +305,9 @@ local function add_last_look(s, pass, page, items, previous)
    local last = items[#items]
    local may_end = not page.next or last and last.entry
    if not (may_end and pass.trail.has_news and may_grow_in_front(s)) then return end
-   local is_read, is_ahead = is_among(s, previous), is_among(s, items)
-   for _, item in ipairs(read_again(s, pass.request) or NONE) do
-      if is_ahead(item) then return end
+   local is_read, is_on_page = is_among(s, previous), is_among(s, items)
+   for _, item in ipairs(s:look(pass.request) or NONE) do
+      if is_on_page(item) then return end
       if not is_read(item) then previous[#previous + 1] = item end
    end
 end
@@ -308,15 +319,15 @@ end
 ---@return boolean may_take this page
 local function miss_trail(s, pass, is_refused)
    if is_refused and s.net.now() - pass.trail.ms < TOKEN_LIFE_MS_MIN then
-      pass.trail = nil
-      if is_backlog(s, pass) then lose_trail(s, pass, "the API refuses to send a page again") end
+      pass.trail, pass.has_lost_trail, pass.gap = nil, true, "the API refuses to send a page again"
+      check_gap(s, pass)
       return true
    end
    M.search(s, pass)
    return false
 end
 
---- Check the seam in front of a page, before its records are taken.
+--- Check that a page joins the previous one, before its records are taken.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -326,9 +337,10 @@ end
 function M.check(s, pass, page, items)
    local trail = pass.trail
    if not trail then return items end
-   local places, is_checked = index_of(trail), may_hide(s, pass, page, items)
+   local places = index_of(trail)
    if trail.request and not pass.request.page then return without_forgotten(s, places, items, 1) end
-   local previous = is_checked and read_again(s, assert(trail.request)) or NONE
+   local is_checked = may_hide(s, pass, page, items)
+   local previous = is_checked and s:look(assert(trail.request)) or NONE
    local first = find_trail_again(trail, places, previous)
    if first then
       previous = without_forgotten(s, places, previous, first)

@@ -1,0 +1,151 @@
+-- Goal: a changed record comes again only if it is a new version. Method: played APIs.
+local simulation = require "tests.connectors.poll_http.simulation"
+
+it("a record that is edited in its place does not come again", function()
+   for _, is_reversed in ipairs { false, true } do
+      local list = { is_reversed = is_reversed }
+      local function record(id, at) return ('{"id":%d,"updated_at":%d}'):format(id, 1.7e9 + at) end
+      for id = 1, 20 do list[id] = record(id, id % 3 == 0 and 50 or id) end
+      local run = simulation.run_of_list({ key = "id" }, list, 5)
+      run:once()
+      list[17], list[20] = record(17, 60), record(20, 60)
+      assert.equal("", run:once())
+   end
+end)
+
+it("one that moves does, also if the list has a late record and other times of change", function()
+   for _, is_reversed in ipairs { false, true } do
+      local list = { is_reversed = is_reversed }
+      local function record(id, at)
+         return ('{"id":"u%d","statusChanged":%d,"lastUpdated":%d}')
+            :format(id, 1.6e9 + id * 7919 % 1009, 1.7e9 + at)
+      end
+      for id = 1, 50 do list[id] = record(id, id == 10 and 17 or 2 * id) end
+      local run = simulation.run_of_list({ key = "id" }, list, 20)
+      run:once()
+      table.remove(list, 45)
+      list[50] = record(45, 200)
+      assert.equal(list[50], run:once())
+   end
+end)
+
+--- A list that is in the order of creation and of change alike, and a run that has read it.
+local function untouched(count, is_reversed, url)
+   local list = { is_reversed = is_reversed }
+   local function record(id, at) return ('{"id":%d,"updated_at":%d}'):format(id, 1.7e9 + at) end
+   for id = 1, count do list[id] = record(id, id) end
+   local run = simulation.run_of_list({ key = "id", url = url }, list, 5)
+   run:live(run.api.now + 60000)
+   return list, run, record
+end
+
+it("nor does one in a list that may be in either order, but the job says so", function()
+   for _, is_reversed in ipairs { false, true } do
+      for _, ids in ipairs { { 22 }, { 21, 22 }, { 20 }, { 18 } } do
+         local list, run, record = untouched(22, is_reversed)
+         for _, id in ipairs(ids) do list[id] = record(id, 100 + id) end
+         run:live(run.api.now + 60000)
+         assert.equal(22, #run.records)
+         if ids[#ids] == 22 then
+            assert.matches('cursor = "updated_at"', run.warnings.edited_records)
+         end
+      end
+   end
+end)
+
+it("a late record does not make its neighbour look as if it had moved", function()
+   for _, is_reversed in ipairs { false, true } do
+      local list, run, record = untouched(22, is_reversed)
+      table.insert(list, 22, record(99, 21))
+      run:live(run.api.now + 5000)
+      list[23] = record(22, 100)
+      run:live(run.api.now + 60000)
+      assert.equal(23, #run.records)
+   end
+end)
+
+it("once a record has moved, each change is a version", function()
+   for _, is_reversed in ipairs { false, true } do
+      for count = 20, 21 do
+         for moved = 1, count - 1 do
+            for _, news in ipairs { 0, 4, 9 } do
+               local list, run, record = untouched(count, is_reversed)
+               table.remove(list, moved)
+               list[count] = record(moved, 100)
+               for n = count + 1, count + news do list[n] = record(n, 100 + n) end
+               run:live(run.api.now + 30000)
+               list[#list] = list[#list]:gsub("%d%d%d}", "999}")
+               run:live(run.api.now + 30000)
+               assert.same({ count + news + 2, {} }, { #run.records, run.warnings },
+                  ("%d of %d, %d new, %s"):format(moved, count, news, is_reversed))
+            end
+         end
+      end
+   end
+end)
+
+it("so it is if the url asks for the order of change", function()
+   for query, count in pairs { ["sort=updated"] = 23, ["order_by=-modified_at&n=5"] = 23,
+      ["updated_since=5"] = 22, ["sort=id&fields=id,updated_at"] = 22 } do
+      local list, run, record = untouched(22, false, "http://127.0.0.1/?" .. query)
+      list[22] = record(22, 100)
+      run:live(run.api.now + 30000)
+      assert.equal(count, #run.records, query)
+   end
+end)
+
+it("a record of a feed comes again if it returns to an earlier text", function()
+   for _, case in ipairs { { true, 0, 15000 }, { true, 25, 5000 }, { false, 25, 5000 },
+      { false, 0, 15000 }, { false, 15, 15000 } } do
+      local lists_only_last, others, every_ms = unpack(case)
+      local list, places, states = {}, {}, { "open", "closed", "open", "closed" }
+      local function put(id, state)
+         if lists_only_last and places[id] then list[places[id]] = false end
+         list[#list + 1], places[id] = ('{"id":%d,"state":"%s"}'):format(id, state), #list + 1
+      end
+      local api = simulation.played_api({ key = "id" }, function(path)
+         local at, texts = tonumber(path:match("after=(%d+)") or 0), {}
+         while at < #list and #texts < 20 do at, texts[#texts + 1] = at + 1, list[at + 1] or nil end
+         return "[" .. table.concat(texts, ",") .. "]",
+            { link = ("<?after=%d>; rel=next"):format(at) }
+      end)
+      for id = 1, 100 do put(id, "new") end
+      local run, pass, due, changes = simulation.new(api), api.pass, api.now + 30000, 0
+      function api.pass(_, ms)
+         pass(api, ms)
+         if changes == #states or api.now < due then return end
+         due, changes = api.now + every_ms, changes + 1
+         put(0, states[changes])
+         for _ = 1, others do put(#list + 1, "new") end
+      end
+      run:live(api.now + 200000)
+      assert.equal(#list, #run.records, others .. " " .. every_ms)
+   end
+end)
+
+it("also if that ends a full page, unless its newest version follows", function()
+   for _, lists_only_last in ipairs { true, false } do
+      for others = 1, 24 do
+         local list = {}
+         local function put(id, state)
+            list[#list + 1] = ('{"id":%d,"state":"%s"}'):format(id, state)
+         end
+         local run = simulation.new(simulation.played_api({ key = "id" }, function(path)
+            local at, texts = tonumber(path:match("after=(%d+)") or 0), {}
+            while at < #list and #texts < 10 do
+               at, texts[#texts + 1] = at + 1, list[at + 1] or nil
+            end
+            return "[" .. table.concat(texts, ",") .. "]",
+               { link = ("<?after=%d>; rel=next"):format(at) }
+         end))
+         for id = 1, 10 + others do put(id, "new") end
+         for n, state in ipairs { "open", "closed", "open" } do
+            if lists_only_last and n > 1 then list[#list] = false end
+            put(0, state)
+            run:once()
+         end
+         run:live(run.api.now + 60000)
+         assert.equal(#list, #run.records, others)
+      end
+   end
+end)
