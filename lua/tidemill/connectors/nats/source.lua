@@ -177,7 +177,7 @@ local function add_records(o, net, records, message, at)
    records[#records + 1] = with_metadata(message, at)
 end
 
---- A mirror that was behind the position catches up with messages that were read.
+--- Whether a message was read before. A mirror that lagged behind the position sends those again.
 ---@param state table of `net`
 ---@param at tidemill.NatsPosition
 ---@param ms number? of a message

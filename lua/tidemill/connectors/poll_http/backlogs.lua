@@ -3,6 +3,7 @@
 --- late records have appeared, and then checks each page as it goes (seams.lua).
 local by_value = require "tidemill.connectors.poll_http.by_value"
 local cursor = require "tidemill.connectors.lua.cursor"
+local positions = require "tidemill.connectors.poll_http.positions"
 local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
@@ -63,7 +64,7 @@ function M.await(s, give)
    local pass, net = assert(s.pass), s.net
    local ms = math.min(pass.began_ms - net.now(), s.cursor.overlap)
    if ms <= 0 or pass.pages > 0 then return end
-   s:store(give, true)
+   positions.store(s, give, true)
    net.notice(BACKLOG)
    net.pause(ms)
    net.notice(nil)

@@ -1,16 +1,15 @@
 --- Reads an API in passes (connectors/lua/cursor.lua). by_value.lua and by_page.lua say where a
---- pass begins and how it goes on. This file has what they share: the loop, and the position.
+--- pass begins and how it goes on. This file has the loop that they share.
 local answers = require "tidemill.connectors.poll_http.answers"
 local backlogs = require "tidemill.connectors.poll_http.backlogs"
 local by_page = require "tidemill.connectors.poll_http.by_page"
 local by_value = require "tidemill.connectors.poll_http.by_value"
 local cursor = require "tidemill.connectors.lua.cursor"
-local digest = require "tidemill.connectors.lua.digest"
 local json_text = require "tidemill.connectors.lua.json_text"
 local mill = require("tidemill.connectors.lua.shipped").mill
+local positions = require "tidemill.connectors.poll_http.positions"
 local rests = require "tidemill.connectors.poll_http.rests"
 local reunion = require "tidemill.connectors.poll_http.reunion"
-local scale = require "tidemill.connectors.poll_http.scale"
 local seams = require "tidemill.connectors.poll_http.seams"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
@@ -56,124 +55,34 @@ local M = {}
 ---@field may_miss_known boolean? a pass without new records needs no hearing
 ---@field has_advanced boolean? since the last position
 ---@field has_caught_up boolean? since the start
----@field package new string[] records that are not given yet
----@field package new_bytes integer
----@field package given_ms number
----@field package given_text string? what the position said of the API and the floor
----@field package given_witnesses string
+---@field new string[] records that are not given yet
+---@field new_bytes integer
+---@field given_ms number
+---@field given_text string? what the position said of the API and the floor
+---@field given_witnesses string
 ---@field package doubted_ms number?
 local Polled = {}
 Polled.__index = Polled
 
 local PAGE_SIZE_MIN = 10 -- no API limits its pages to less, if it is asked for more
 local ROUNDS_PER_CHECK = 30
-local GIVE_MS = 1000
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
-local WITNESSES_MS = 60000 -- how often a position is stored only for its witnesses
 local WEAK_KEYS = { __mode = "k" }
 local EXPIRED = "the API refuses the stored page, so it looks for its last records from the first "
    .. "page on; to save those requests, page by a cursor"
 
--- --- the position ---
-
---- Release 0.4.0 stored the page to ask for, and the digests of the records of the last page.
----@param s tidemill.PolledApi
----@param old table
-local function adopt(s, old)
-   local c, value = s.cursor, s.o.cursor and old.page
-   local rank = value and scale.rank(value)
-   if old.page then c.floor = { rank = "", place = old.page } end
-   if rank then -- the floor is just below the value
-      c.floor.rank = rank:sub(1, -2) .. string.char(rank:byte(-1) - 1) .. "~"
-      s.api.order = "rising"
-   end
-   s.api.is_opaque, s.is_adopting = value and not rank, true
-   for _, hex in ipairs(old.seen) do
-      c:adopt(hex, s.o.key ~= nil, { rank = rank or value and "" or "!", place = rank and value },
-         s.net.now())
-   end
-end
-
----@param o table
----@param position table?
----@return boolean
-function M.fits(o, position)
-   if not position or position.paging == o.paging then return true end
-   local has_place = position.api and (position.api.has_links or position.cursor.floor)
-   return not (position.page or position.pass or has_place)
-end
-
 ---@param o table
 ---@param net table
----@param position table?
+---@param stored table? the position
 ---@return tidemill.PolledApi
-function M.open(o, net, position)
-   if not M.fits(o, position) then
-      net.fail("the stored page belongs to another url or kind of cursor; undo that change, "
-         .. "or read from the start with --reread poll_http")
-   end
-   position = position or {}
+function M.open(o, net, stored)
    local s = setmetatable({
-      o = o, net = net, pass = position.pass,
-      api = position.api or { largest = 0, given = 0, is_counted = not position.seen },
-      cursor = cursor.open(position.cursor, o.overlap, digest.of(o.url:match("%?.*") or "")),
-      witnesses = position.witnesses or {}, number = position.number or 0,
-      met = {}, gone = setmetatable({}, WEAK_KEYS), doubted_edits = setmetatable({}, WEAK_KEYS),
-      new = {}, new_bytes = 0, given_ms = net.now(),
+      o = o, net = net, met = {}, new = {}, new_bytes = 0,
+      gone = setmetatable({}, WEAK_KEYS), doubted_edits = setmetatable({}, WEAK_KEYS),
    }, Polled)
-   if position.seen then adopt(s, position) end
-   if position.api and position.paging ~= o.paging then
-      s.cursor:unrank()
-      s.api = { largest = 0, given = #s.cursor.entries, is_list = s.api.is_list }
-   end
-   s.given_text, s.given_witnesses = position.api and s:summarize(), mill.json.encode(s.witnesses)
+   positions.restore(s, stored)
    return s
-end
-
----@param o table
----@return string
-function M.server_of(o) return digest.of(o.url:match("^[^?#]*")) end
-
----@package
----@return string
-function Polled:summarize()
-   local c, api = self.cursor, self.api
-   local is_settled = true
-   for _, entry in ipairs(c.entries) do is_settled = is_settled and c:is_settled(entry) end
-   return mill.json.encode { c.floor and c.floor.place or "", is_settled, self.pass ~= nil,
-      api.order or "", api.tip or "", api.stuck_at or "", api.is_list or false, api.head ~= nil,
-      api.census and api.census.request or false, api.first_page ~= nil, api.edits or "" }
-end
-
---- The position may be far larger than a page, so pages are collected.
----@package
----@param is_needed boolean
----@param now number
----@return boolean
-function Polled:should_store(is_needed, now)
-   if self.needs_hearing or reunion.holds_back(self.pass, self.new_bytes) then return false end
-   local is_worthwhile = self.new[1] and self.new_bytes >= #self.cursor.entries * 2 * digest.SIZE
-   return is_needed or is_worthwhile or now - self.given_ms >= GIVE_MS
-end
-
---- Give the new records, and the position.
----@param give function
----@param is_needed boolean
-function Polled:store(give, is_needed)
-   local now = self.net.now()
-   if not self:should_store(is_needed, now) then return end
-   local text, witnesses = self:summarize(), mill.json.encode(self.witnesses)
-   local has_changed = self.new[1] or text ~= self.given_text or self.pass and self.has_advanced
-   local is_stale = witnesses ~= self.given_witnesses and now - self.given_ms >= WITNESSES_MS
-   if not (has_changed or is_stale) then return end
-   self.number = self.number + 1
-   give(self.new, {
-      number = self.number, paging = self.o.paging, cursor = self.cursor:save(), api = self.api,
-      pass = self.pass, witnesses = self.witnesses, server = M.server_of(self.o),
-   })
-   self.new, self.new_bytes, self.given_ms, self.given_text = {}, 0, now, text
-   self.has_advanced, self.given_witnesses = false, witnesses
 end
 
 -- --- for the ways of paging ---
@@ -513,7 +422,7 @@ function Polled:run(give)
       backlogs.await(self, give)
       local ok, failure = pcall(self.step, self)
       if self.pass and self.has_advanced then self.net.pause(0) end
-      self:store(give, not ok or not self.pass)
+      positions.store(self, give, not ok or not self.pass)
       if not ok then error(failure, 0) end
    end
 end
@@ -535,7 +444,7 @@ function Polled:catch_up(give, round)
    if sweeps.is_due(self, round == 1) then read(true, true) end
    if self.needs_hearing then return end
    sweeps.take_census(self, round)
-   self:store(give, true)
+   positions.store(self, give, true)
    self.has_caught_up = true
    if self.net.now() - (self.doubted_ms or 0) >= DOUBT_MS then self.net.notice(nil) end
 end

@@ -4,6 +4,7 @@ local editions = require "tidemill.api.editions"
 local hearing = require "tidemill.connectors.poll_http.hearing"
 local http = require "tidemill.api.http"
 local passes = require "tidemill.connectors.poll_http.passes"
+local positions = require "tidemill.connectors.poll_http.positions"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local shipped = require "tidemill.connectors.lua.shipped"
 
@@ -136,10 +137,10 @@ end
 ---@return boolean|"suspect"|nil is_same
 ---@return string? why
 local function recognize(o, position, net)
-   if net.state.polled or o.repeats or not passes.fits(o, position) then return nil end
+   if net.state.polled or o.repeats or not positions.fits(o, position) then return nil end
    local memory, s = memory_of(net), passes.open(o, net, position)
    if not (s.witnesses[1] and s.api.is_list) then return nil end
-   local is_same_server = position.server == passes.server_of(o)
+   local is_same_server = position.server == positions.server_of(o)
    if not memory.hearing and is_same_server and not is_hearing_due(s, memory) then return nil end
    local last = memory.hearing or {}
    memory.hearing = last.testimony and { is_urgent = last.is_urgent } or last
