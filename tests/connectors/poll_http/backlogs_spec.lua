@@ -109,3 +109,18 @@ it("forgotten records do not come again if the oldest remembered ones are delete
    end
    assert.equal(#made, #run.records)
 end)
+
+it("a few records after a long history are no reason to warn", function()
+   for _, is_reversed in ipairs { false, true } do
+      local list = { is_reversed = is_reversed }
+      local run = simulation.run_of_list({ key = "id", every = "1s" }, list, 75)
+      local pass = run.api.pass
+      function run.api.pass(api, ms)
+         pass(api, ms)
+         grow(list, ms >= 1000 and 1 or 0, api.now)
+      end
+      grow(list, 2500, run.api.now)
+      run:live(run.api.now + 30000)
+      assert.same({}, run.warnings)
+   end
+end)

@@ -1,5 +1,13 @@
--- Goal: a changed record comes again only if it is a new version. Method: played APIs.
+-- Goal: a changed record comes again only if it is a new version. Method: played APIs, and a
+-- seeded list. EDIT_SEEDS=1-1000 chooses its seeds.
+local edited_list = require "tests.connectors.poll_http.edited_list"
 local simulation = require "tests.connectors.poll_http.simulation"
+
+it("each record or version comes once, whatever the order of the list", function()
+   simulation.check_seeds(os.getenv("EDIT_SEEDS") or "1-30 200 281 535", edited_list.run)
+end)
+
+if os.getenv("EDIT_SEEDS") then return end
 
 it("a record that is edited in its place does not come again", function()
    for _, is_reversed in ipairs { false, true } do
@@ -86,12 +94,111 @@ end)
 
 it("so it is if the url asks for the order of change", function()
    for query, count in pairs { ["sort=updated"] = 23, ["order_by=-modified_at&n=5"] = 23,
-      ["updated_since=5"] = 22, ["sort=id&fields=id,updated_at"] = 22 } do
+      ["updated_since=5"] = 22, ["sort=exchange"] = 22, ["order_status=changed"] = 22,
+      ["sort=id&fields=id,updated_at"] = 22 } do
       local list, run, record = untouched(22, false, "http://127.0.0.1/?" .. query)
       list[22] = record(22, 100)
       run:live(run.api.now + 30000)
       assert.equal(count, #run.records, query)
    end
+end)
+
+it("without a key, it says so if an edited record comes again", function()
+   for _, case in ipairs { { {}, true }, { { cursor = "created_at" }, true },
+      { { repeats = false }, false }, { { cursor = "updated_at" }, false },
+      { { url = "http://127.0.0.1/?sort=updated" }, false } } do
+      local list, text = {}, '{"id":%d,"created_at":%d,"updated_at":%d}'
+      for id = 1, 22 do list[id] = text:format(id, 1.7e9 + id, 1.7e9 + id) end
+      local run = simulation.run_of_list(case[1], list, 5)
+      run:once()
+      list[22] = text:format(22, 1.7e9 + 22, 1.7e9 + 50)
+      assert.equal(list[22], run:once())
+      assert.equal(case[2], (run.warnings.repeated_records or ""):find('key = "id"') ~= nil)
+   end
+end)
+
+it("of several times of change, the plain one counts, or the one in the url", function()
+   for order, other in pairs { updated_at = "agent_updated_at", agent_updated_at = "updated_at" } do
+      local list = {}
+      local function record(id, at)
+         return ('{"id":"u%d","%s":%d,"%s":%d}')
+            :format(id, order, 1.7e9 + at, other, 1.6e9 + id * 7919 % 1009)
+      end
+      for id = 1, 50 do list[id] = record(id, id) end
+      local url = order ~= "updated_at" and "http://127.0.0.1/?sort=" .. order or nil
+      local run = simulation.run_of_list({ key = "id", url = url }, list, 20)
+      run:once()
+      table.remove(list, 45)
+      list[50] = record(45, 200)
+      assert.equal(list[50], run:once())
+   end
+end)
+
+it("an edit of all records adds few requests", function()
+   local list, run, record = untouched(300, true)
+   local function count_requests()
+      local before = run.api.requests
+      run:live(run.api.now + 3600000)
+      return run.api.requests - before
+   end
+   local usual = count_requests()
+   for id = 1, 300 do list[id] = record(id, 999) end
+   assert.near(usual, count_requests(), usual)
+   assert.equal(300, #run.records)
+end)
+
+--- A run on a feed by tokens.
+--- @param repeats_last a page begins with the last record of the previous
+local function run_of_feed(list, url, repeats_last)
+   local options, api = { key = "id", records = "r", next = "n", parameter = "p", url = url }, nil
+   api = simulation.played_api(options, function(path)
+      local at = math.max(tonumber(path:match("p=(%d+)") or 0) - (repeats_last and 1 or 0), 0)
+      local last = math.min(at + (list.size or 10), #list)
+      local text = table.concat(list, ",", at + 1, last)
+      if path:find("more=") then text = text:gsub("}", ',"more":1}') end
+      return ('{"r":[%s],"n":"%d_%d"}'):format(text, last, api.requests)
+   end)
+   return simulation.new(api)
+end
+
+it("the old versions in a feed do not come again if the query changes", function()
+   local list = {}
+   for id = 1, 60 do
+      table.insert(list, ('{"id":%d,"v":1}'):format(id))
+      if id % 5 == 0 then table.insert(list, ('{"id":%d,"v":2}'):format(id - 3)) end
+   end
+   for _, query in ipairs { "lang=en", "more=1" } do
+      local before, after = run_of_feed(list), run_of_feed(list, "http://127.0.0.1/?" .. query)
+      before:live(before.api.now + 60000)
+      after.position, after.api.now = before.position, before.api.now
+      table.insert(list, ('{"id":%d}'):format(100 + #list))
+      after:live(after.api.now + 60000)
+      assert.same({ 1, {} }, { #after.records, after.warnings }, query)
+   end
+end)
+
+it("a feed that repeats its last record comes to rest", function()
+   local list = {}
+   for id = 1, 25 do list[id] = ('{"id":%d}'):format(id) end
+   local run = run_of_feed(list, nil, true)
+   run:once()
+   local before = run.api.requests
+   for id = 26, 45 do
+      list[id] = ('{"id":%d}'):format(id)
+      run:live(run.api.now + 30000)
+   end
+   assert.same(list, run.records)
+   assert(run.api.requests - before < 600, run.api.requests - before)
+end)
+
+it("a record that returns to an earlier text comes again in a backlog", function()
+   local list = { size = 100 }
+   for n = 1, 3000 do
+      list[n] = ('{"id":%d,"is_open":%s}'):format(n % 150 == 0 and 0 or n, n % 300 == 0)
+   end
+   local run = run_of_feed(list)
+   run:live(run.api.now + 120000)
+   assert(table.concat(list) == table.concat(run.records), #run.records)
 end)
 
 it("a record of a feed comes again if it returns to an earlier text", function()

@@ -155,3 +155,12 @@ it("does not refuse again for the fields whose change was adopted", function()
    run:once()
    assert.is_true(run.is_refused)
 end)
+
+it("edited records with their keys and times of creation are no other data", function()
+   local list, text = {}, '{"id":%d,"created_at":%d,"state":"%s"}'
+   for id = 1, 40 do list[id] = text:format(id, 1.7e9 + id, "open") end
+   local run = simulation.run_of_list({ key = "id", cursor = "created_at" }, list, 25)
+   run:once()
+   for id = 30, 40 do list[id] = text:format(id, 1.7e9 + id, "paid") end
+   assert.same({ "", {} }, { run:once(), run.warnings })
+end)

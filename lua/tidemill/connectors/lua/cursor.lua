@@ -170,7 +170,7 @@ function M.open(stored, overlap, shape)
    for name, groups in pairs { others = stored.others, met = stored.met } do
       for _, group in ipairs(groups) do
          for id, version in group.digests:gmatch(("(" .. ("."):rep(digest.SIZE) .. ")"):rep(2)) do
-            local is_stale = stored.shape ~= shape and id ~= digest.UNKNOWN
+            local is_stale = stored.shape ~= shape and id ~= digest.UNKNOWN and id ~= SUPERSEDED
             c:add { rank = group.rank, place = group.place, ms = group.ms, is_met = name == "met",
                digest = id, version = is_stale and digest.UNKNOWN or version }
          end
@@ -201,13 +201,14 @@ end
 
 --- Each entry stands for one record of a page, so equal records are counted.
 ---@param list tidemill.CursorEntry[]?
----@param taken table the entries that are taken, and how far each list was searched
+---@param taken table the entries that are taken
+---@param reached table how far each list was searched for entries that fit
 ---@param fits fun(entry: tidemill.CursorEntry): boolean
 ---@return tidemill.CursorEntry?
-local function take_first(list, taken, fits)
+local function take_first(list, taken, reached, fits)
    if not list then return nil end
-   for i = taken[list] or 1, #list do
-      taken[list] = i + 1
+   for i = reached[list] or 1, #list do
+      reached[list] = i + 1
       if not taken[list[i]] and fits(list[i]) then
          taken[list[i]] = true
          return list[i]
@@ -229,33 +230,46 @@ function Cursor:identify(items)
    return are_distinct
 end
 
+--- Match the records of a page whose version is not known.
+---@package
+---@param items tidemill.CursorItem[]
+---@param taken table as for take_first
+function Cursor:match_ids(items, taken)
+   local reached, item = {}, items[1]
+   local function is_as_good(entry)
+      return item.is_fixed or entry.version == digest.UNKNOWN
+         or item.has_key and not item.is_plain and item.salt ~= "" and self:is_settled(entry)
+   end
+   for _, each in ipairs(items) do
+      local list = self.by.digest[each.digest]
+      item, each.earlier = each, nil
+      item.entry = item.entry or take_first(list, taken, reached, is_as_good)
+      if list and not item.entry and not taken[list[#list]] then item.earlier = list[#list] end
+   end
+end
+
 --- Find what is known of the records of a page: it sets their `entry` or `earlier`.
 ---@param items tidemill.CursorItem[]
 ---@param pass tidemill.CursorPass?
 function Cursor:match(items, pass)
    pass = pass or NONE
    local from, near = pass.from, pass.near or ""
-   local taken, item, may_be_shifted = {}, items[1], self:identify(items) and #items > 1
+   local taken, reached, reached_ahead = {}, {}, {}
+   local item, may_be_shifted = items[1], self:identify(items) and #items > 1
    local function is_behind(entry) return entry.is_met or from ~= nil and entry.rank <= from end
    local function is_same(entry)
       if entry.version ~= item.version then return false end
       return not (item.may_be_twin and is_behind(entry)) or may_be_shifted and entry.rank > near
    end
-   local function is_as_good(entry)
-      return item.is_fixed or entry.version == digest.UNKNOWN
-         or item.has_key and not item.is_plain and item.salt ~= "" and self:is_settled(entry)
-   end
+   local function is_next_same(entry) return is_same(entry) and not is_behind(entry) end
    for _, each in ipairs(items) do
+      local list = self.by.version[each.version]
       item = each
-      item.entry = take_first(self.by.version[item.version], taken, is_same)
+      item.entry = item.keeps_earlier and take_first(list, taken, reached_ahead, is_next_same)
+         or take_first(list, taken, reached, is_same)
       may_be_shifted = may_be_shifted and item.entry ~= nil and is_behind(item.entry)
    end
-   for _, each in ipairs(items) do
-      local list = self.by.digest[each.digest]
-      item, each.earlier = each, nil
-      item.entry = item.entry or take_first(list, taken, is_as_good)
-      if list and not item.entry and not taken[list[#list]] then item.earlier = list[#list] end
-   end
+   self:match_ids(items, taken)
 end
 
 --- The records that have changed, and that no other record of the page can be mistaken for.

@@ -71,14 +71,25 @@ function M.await(s, give)
    pass.began_ms = net.now()
 end
 
+--- Whether the position forgets only records of the backlog at a start. The job has waited for
+--- their late neighbours.
+---@param api table
+---@return boolean
+local function forgets_backlog(api)
+   local given = api.given_in_backlog
+   return given ~= nil and api.given - given < cursor.ENTRIES_BETWEEN_PASSES
+end
+
 --- A pass has had to forget records that were not settled.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.warn_of_forgetting(s, pass)
-   local c = s.cursor
+   local c, api = s.cursor, s.api
+   if pass.backlog_ms and not s.has_caught_up then api.given_in_backlog = api.given end
    if c.overlap == 0 then return end
    local forgotten_ms = s.o.cursor and c.floor and scale.time(c.floor.place or "")
-   if s.has_caught_up or forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms) then
+   local is_recent = forgotten_ms and not c:is_ripe(forgotten_ms, pass.began_ms)
+   if is_recent or s.has_caught_up and not forgets_backlog(api) then
       s.net.warn("short_overlaps", "more records have come within overlap than the position can "
          .. "remember, so one that appears late among the first of them is missed")
    end

@@ -148,15 +148,16 @@ local function has_known_above(items, rank)
    return false
 end
 
---- On the pages that only a sweep reads, a record that has changed does not come again.
+--- On the pages that only a sweep reads, a changed record comes again only if such records move.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
 local function pass_over_changes(s, pass, items)
    if pass.old_rank and has_known_above(items, pass.old_rank) then pass.old_rank = nil end
    for _, item in ipairs((pass.old_rank or pass.is_past_anchor) and items or {}) do
-      item.entry = item.entry or item.earlier
-      s.met.has_grown_inside = s.met.has_grown_inside or not item.entry
+      local entry = item.entry or item.earlier
+      if not entry then s.met.has_grown_inside = true end
+      if s.api.edits ~= "move" then item.entry = entry end
    end
    if s.api.order == "falling" and has_anchor(s, items, false) then pass.is_past_anchor = true end
 end

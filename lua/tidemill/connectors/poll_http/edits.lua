@@ -4,17 +4,19 @@
 --- `api.edits` says what a changed record does in this list: "move" to the newest end, or "stay".
 --- Until the list has shown either, a record that is in its old place counts as edited.
 local cursor = require "tidemill.connectors.lua.cursor"
+local digest = require "tidemill.connectors.lua.digest"
 local identity = require "tidemill.connectors.poll_http.identity"
 local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
 
 local VERSIONS_TO_TRUST = 3 -- fewer may be records that have moved
+local CHECKS_MAX = 3 -- in a pass, for an id that two records share
 
--- --- what changed records do ---
+-- --- ids that records share ---
 
---- Whether most records of a page are further versions of those that this pass has met. A page that
---- has only shifted would also have unchanged ones.
+--- If the oldest come first: whether most records of a page are further versions of those that this
+--- pass has met. A page that has only shifted would also have unchanged ones.
 ---@param items tidemill.CursorItem[]
 ---@return boolean
 local function has_further_versions(items)
@@ -26,26 +28,76 @@ local function has_further_versions(items)
    return count >= math.max(VERSIONS_TO_TRUST, #items / 2)
 end
 
+--- Whether a list with the newest first still has the version of an entry that this pass has met.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param entry tidemill.CursorEntry
+---@return boolean
+local function is_still_listed(s, pass, entry)
+   local count = 0
+   for items in s:look_ahead { records = {}, next = {} } do
+      for _, item in ipairs(items) do
+         if item.entry == entry then return item.version == entry.version end
+      end
+      count = count + #items
+      if count > pass.index + 2 * s.api.largest then break end -- new records push it on
+   end
+   return false
+end
+
+--- If the newest come first, a pass may meet another version of a record. Either the list has both,
+--- or the record was edited, and new ones have pushed it on to this page. Then it counts as known.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+local function review_second_meetings(s, pass, items)
+   local met, is_checked = s.met, false
+   for _, item in ipairs(items) do
+      if not item.entry and item.earlier and item.earlier.is_met and not item.is_plain then
+         if not is_checked and (met.checks or 0) < CHECKS_MAX then
+            met.checks, is_checked = (met.checks or 0) + 1, true
+            s.api.has_shared_ids = is_still_listed(s, pass, item.earlier) or nil
+         end
+         if s.api.has_shared_ids then return end
+         item.entry = item.earlier
+      end
+   end
+end
+
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+local function find_shared_ids(s, pass, items)
+   if s.api.has_shared_ids then return end
+   if s.api.order == "falling" then return review_second_meetings(s, pass, items) end
+   s.api.has_shared_ids = has_further_versions(items) or nil
+end
+
+-- --- what changed records do ---
+
 ---@param item tidemill.CursorItem
 ---@return boolean
 local function may_be_edit(item)
    return item.earlier ~= nil and not (item.earlier.is_met or item.is_plain)
 end
 
---- Whether a changed record has stayed on the older side of one that was changed before it.
+--- Whether a changed record has stayed on the older side of one that was changed before it. If all
+--- times of the page go one way, it is more likely that we have mistaken the older side.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[]
 ---@return boolean
 local function has_edit_in_place(s, items)
-   local first, last, step, earliest = #items, 1, -1, "~"
+   local first, last, step = #items, 1, -1
    if s.api.order == "falling" then first, last, step = 1, #items, 1 end
+   local ranks, earliest, is_found = {}, "~", false
    for i = first, last, step do
       local item = items[i]
       local rank = scale.rank(item.changed_at or "")
-      if rank and may_be_edit(item) and rank > earliest then return true end
+      is_found = is_found or rank and may_be_edit(item) and rank > earliest
       if rank and item.entry and rank < earliest then earliest = rank end
+      ranks[#ranks + 1] = rank
    end
-   return false
+   return is_found and math.min(scale.count_steps(ranks)) > 0 or false
 end
 
 --- The remembered records that the pass had not met when it first asked, numbered from the oldest.
@@ -87,23 +139,35 @@ local function has_move_to_end(s, pass, items)
    return false
 end
 
+--- Whether an item has a change that nothing has been decided on.
+---@param s tidemill.PolledApi
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_undecided(s, item)
+   return not item.entry and item.earlier ~= nil and item.changed_at ~= nil
+      and s.doubted_edits[item.earlier] ~= item.version
+end
+
 --- If the newest come first: whether a changed record now precedes one that it followed. The next
---- unchanged record tells, and may be on a later page.
+--- unchanged record tells. A pass looks for that on later pages, but only once.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]?
 ---@return boolean
 local function has_move_to_head(s, page, items)
    local next_items, lowest, count = s:look_ahead(page), math.huge, 0
+   local is_open, may_look, seen = false, not s.met.has_looked_for_move, {}
    while items and count < cursor.ENTRIES_BETWEEN_PASSES do
-      local is_open = count > 0
       for _, item in ipairs(items) do
          local place = old_place_of(s, item)
-         if place and place > lowest then return true end
-         if place then is_open = item.earlier ~= nil and item.changed_at ~= nil end
-         if place and is_open then lowest = place end
+         if place and not seen[place] then -- a later page may have shifted
+            if place > lowest then return true end
+            seen[place], is_open = true, is_undecided(s, item)
+            if is_open then lowest = place end
+         end
       end
-      count, items = count + #items, is_open and next_items() or nil
+      if not (is_open and may_look) then break end
+      count, items, s.met.has_looked_for_move = count + #items, next_items(), true
    end
    return false
 end
@@ -120,31 +184,39 @@ end
 
 -- --- edits ---
 
---- In a feed, a changed record is always a version. But a backlog is begun again before the end of
---- its list has shown that it is no feed; there, one that precedes a known record is in its place.
+--- A first backlog is begun again before the end of its list is known. A feed would list a new
+--- version after all known records, so one that is among them is an edit.
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+---@return integer count of the first records of a page, which are among the known ones
+local function count_among_known(pass, items)
+   local last_known, has_new = 0, false
+   for i, item in ipairs(items) do
+      if item.entry then last_known = i end
+      has_new = has_new or not (item.entry or item.earlier)
+   end
+   if has_new or last_known == 0 and (pass.news or 0) > 0 then return last_known end
+   return #items
+end
+
+--- In a list that ends, each changed record may be an edit; in a feed, none is.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
 ---@return integer count of the first records of a page, which may be in their old places
 local function count_editable(s, pass, items)
-   if not identity.keeps_versions(s.api) then return #items end
-   local last_known, has_new = 0, false
-   for i, item in ipairs(pass.backlog_ms and items or {}) do
-      if item.entry then last_known = i end
-      has_new = has_new or not (item.entry or item.earlier)
-   end
-   return last_known > 0 and not has_new and #items or last_known
+   if s.api.order == "falling" or not identity.keeps_versions(s.api) then return #items end
+   return pass.backlog_ms and count_among_known(pass, items) or 0
 end
 
---- Say, once for each edit, that it may have been a version.
+--- Say that an edit may have been a version.
 ---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem
 local function doubt_edit(s, item)
-   local name = identity.find_change_time(item.text)
-   if not name or s.doubted_edits[item.earlier] == item.version then return end
+   local name = identity.find_change_time(s.o.url, item.text)
    s.doubted_edits[item.earlier] = item.version
-   s.net.warn("edited_records", ("a record has changed in its place, and is not read again; to get "
-      .. "each version, write cursor = %q"):format(name))
+   s:doubt("edited_records", ("a record has changed in its place, and is not read again. If you "
+      .. "need each version, write cursor = %q, and start with --reread poll_http"):format(name))
 end
 
 ---@param s tidemill.PolledApi
@@ -155,7 +227,7 @@ local function pass_over_edits(s, items, count)
       local item = items[i]
       local is_version = s.api.edits == "move" and item.changed_at
       if may_be_edit(item) and not (item.entry or is_version) then
-         if item.changed_at and not s.api.edits then doubt_edit(s, item) end
+         if not s.api.edits and is_undecided(s, item) then doubt_edit(s, item) end
          item.entry = item.earlier
       end
    end
@@ -171,8 +243,8 @@ local function is_ahead(pass, entry)
    return not (pass.is_at_tip or entry.is_met) and entry.rank > (pass.from or "")
 end
 
---- Where the known records of a page end: at the last that is in its newest version, and that the
---- pass has yet to come to, or that no new record precedes.
+--- How many records of a page were there at the last pass: those up to the last that is surely in
+--- its old place. That is a newest version which the pass expects, or which no new record precedes.
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
 ---@return integer count
@@ -193,7 +265,8 @@ end
 ---@return tidemill.CursorEntry?
 local function entry_of(item) return item.id and not item.is_hidden and item.entry or nil end
 
---- Whether no known record follows a page. A feed that lists all versions has the newest there.
+--- Whether no known record follows a page. Else the old versions at its end are in their places.
+--- That is assumed of a feed which is known to list all versions.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -242,8 +315,8 @@ end
 function M.review(s, pass, page, items)
    local api = s.api
    if s.o.cursor then return end
-   if s:is_feed() and not pass.backlog_ms then find_returns(s, pass, page, items) end
-   if has_further_versions(items) then api.has_shared_ids = true end
+   if s:is_feed() then find_returns(s, pass, page, items) end
+   find_shared_ids(s, pass, items)
    if api.has_shared_ids then return end
    if api.order and api.edits ~= "stay" and has_edit_in_place(s, items) then
       api.edits = "stay"
@@ -251,6 +324,19 @@ function M.review(s, pass, page, items)
    end
    if not api.edits and has_move(s, pass, page, items) then api.edits = "move" end
    pass_over_edits(s, items, count_editable(s, pass, items))
+end
+
+--- Without a key, a changed record is a new one. Say so if it has an id, and seems only edited.
+---@param s tidemill.PolledApi
+---@param item tidemill.CursorItem that is given
+function M.warn_of_repeat(s, item)
+   local o, api = s.o, s.api
+   if o.key or o.repeats ~= nil or not (item.earlier and api.is_list) then return end
+   local has_versions = api.edits == "move" or api.has_shared_ids or s:is_feed()
+   if o.cursor then has_versions = not digest.is_of_creation(o.cursor) end
+   if has_versions or item.id:find("^ ") then return end
+   s.net.warn("repeated_records", "a record has changed, and comes again; to get each id once, "
+      .. 'write key = "id", or else repeats = false')
 end
 
 return M

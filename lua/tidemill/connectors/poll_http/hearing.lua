@@ -1,6 +1,7 @@
 --- Looks for the records of the witnesses (connectors/lua/witnesses.lua), and decides whether the
 --- server has the data of the position. A hearing takes no records, and goes on after a failure.
 local answers = require "tidemill.connectors.poll_http.answers"
+local digest = require "tidemill.connectors.lua.digest"
 local cursor = require "tidemill.connectors.lua.cursor"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local scale = require "tidemill.connectors.poll_http.scale"
@@ -283,6 +284,17 @@ local function is_second_change(s, item)
    return #s.witnesses < COUNT and s:is_by_value() and item.earlier ~= nil and not item.entry
 end
 
+--- Whether a changed record is surely that of its witness. A key and a time of creation say so too.
+---@param s tidemill.PolledApi
+---@param witness tidemill.Witness
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_explained(s, witness, item)
+   local is_by_creation = s.o.cursor and digest.is_of_creation(s.o.cursor)
+   if is_by_creation and item.has_key and item.salt == witness.value then return true end
+   return is_updated(witness, item) or is_second_change(s, item)
+end
+
 --- Whether the old witnesses have changed too, in a field that has not changed before, while the
 --- position passes over unknown records.
 ---@param s tidemill.PolledApi
@@ -310,7 +322,7 @@ local function is_worth_a_warning(s, hearing, is_start)
    if hearing.is_same ~= nil or not witnesses.has_lost_newest(t) then return false end
    if have_all_changed(s, hearing) then return true end
    for i, item in pairs(hearing.first.found) do
-      if is_updated(s.witnesses[i], item) or is_second_change(s, item) then return false end
+      if is_explained(s, s.witnesses[i], item) then return false end
    end
    if is_start then return true end
    if t.all.same > 0 then return t.newest.gone == COUNT end

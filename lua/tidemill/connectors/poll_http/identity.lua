@@ -6,15 +6,29 @@ local scale = require "tidemill.connectors.poll_http.scale"
 local M = {}
 
 local STEPS_TO_TRUST = 3 -- fewer against the order may be late records
+local ORDER_PARAMETERS = { sort = true, sortby = true, sortfield = true, sortkey = true,
+   order = true, orderby = true, ordering = true }
 
---- The name of the field that tells when a record was last changed. One with "chang" in its name
---- often tells that only of a part.
+--- The time of change by which a url asks for the order, as in sort=-updated_at.
+---@param url string
+---@return string? name in lower case
+local function asked_order(url)
+   for name, value in url:lower():gmatch("[?&]([^=&]*)=%-?([%w_]*)") do
+      if ORDER_PARAMETERS[name:gsub("%A", "")] and scale.is_of_change(value) then return value end
+   end
+   return nil
+end
+
+--- The name of the field that tells when a record was last changed. One with "chang" in its name,
+--- or with a longer name, often tells that only of a part.
+---@param url string
 ---@param text string
 ---@return string?
-function M.find_change_time(text)
-   local found, best
+function M.find_change_time(url, text)
+   local asked, found, best = asked_order(url), nil, nil
    for name, json in pairs(json_text.members(text)) do
-      local place = (name:lower():find("chang") and "2" or "1") .. name
+      local class = name:lower() == asked and 0 or name:lower():find("chang") and 2 or 1
+      local place = ("%d%04d%s"):format(class, #name, name)
       if scale.is_of_change(name) and scale.time(json_text.plain(json) or "")
          and place <= (best or place) then
          found, best = name, place
@@ -50,17 +64,6 @@ local function is_edited_in_place(records, name)
    return math.min(rises, falls) >= STEPS_TO_TRUST
 end
 
---- Whether a query has a parameter such as sort=updated.
----@param url string
----@return boolean
-local function asks_for_order_of_change(url)
-   for name, value in url:lower():gmatch("[?&]([^=&]*)=([^&,]*)") do
-      local is_order = name:find("sort") or name:find("order")
-      if is_order and scale.is_of_change(value) then return true end
-   end
-   return false
-end
-
 ---@param s tidemill.PolledApi
 ---@param records string[] of a page
 ---@param changed_at string? the field with their times of change
@@ -71,13 +74,15 @@ local function learn_habits(s, records, changed_at)
    end
    if not changed_at or api.edits == "stay" then return end
    if is_edited_in_place(records, changed_at) then api.edits = "stay" end
-   if not api.edits and asks_for_order_of_change(s.o.url) then api.edits = "move" end
+   if not api.edits and asked_order(s.o.url) then api.edits = "move" end
 end
 
 --- Whether the list may keep all versions of a record, as a feed that never ends does.
 ---@param api table
 ---@return boolean?
-function M.keeps_versions(api) return api.has_shared_ids or not api.has_end and api.has_links end
+function M.keeps_versions(api)
+   return api.has_shared_ids or api.has_links and not (api.has_end or api.was_one_page)
+end
 
 --- How the records of a page are told apart. A record that has changed can be a new version if the
 --- list may be in the order of change, or keep all versions. Without a key it is one on the page
@@ -88,7 +93,7 @@ function M.keeps_versions(api) return api.has_shared_ids or not api.has_end and 
 ---@return table rules changed_at, has_versions, keeps_versions and is_polled
 local function rules_of(s, page, request)
    if s.o.cursor then return {} end
-   local api, changed_at = s.api, M.find_change_time(page.records[1] or "")
+   local api, changed_at = s.api, M.find_change_time(s.o.url, page.records[1] or "")
    local is_polled = not page.next
    learn_habits(s, page.records, changed_at)
    if api.order == "falling" then is_polled = not request.page end

@@ -5,6 +5,7 @@ local backlogs = require "tidemill.connectors.poll_http.backlogs"
 local by_page = require "tidemill.connectors.poll_http.by_page"
 local by_value = require "tidemill.connectors.poll_http.by_value"
 local cursor = require "tidemill.connectors.lua.cursor"
+local edits = require "tidemill.connectors.poll_http.edits"
 local json_text = require "tidemill.connectors.lua.json_text"
 local mill = require("tidemill.connectors.lua.shipped").mill
 local positions = require "tidemill.connectors.poll_http.positions"
@@ -18,6 +19,7 @@ local M = {}
 --- It is stored, so that a pass goes on after a failure. The ways of paging add their own fields.
 ---@class tidemill.PagePass: tidemill.CursorPass
 ---@field request tidemill.PageRequest the next one
+---@field request_ms number? when a page led to that
 ---@field began_ms number
 ---@field is_whole boolean it began at the floor
 ---@field is_thorough boolean? it begins at the floor, and takes no short page for the last
@@ -293,6 +295,7 @@ function Polled:take(page, items)
       if not is_forgotten(i) and c:take(item, now) then
          news, self.new[#self.new + 1] = news + 1, item.text
          self.new_bytes = self.new_bytes + #item.text
+         edits.warn_of_repeat(self, item)
       end
    end
    assert(c:shed(items, seams.size_of(pass)))
@@ -375,10 +378,13 @@ function Polled:advance(page, items, news)
    self:check_circle(request)
    request = rests.choose(self, request, page, news)
    if request then
-      pass.request, pass.is_linked = request, pass.is_linked or request.page ~= nil
+      pass.request, pass.request_ms = request, self.net.now()
+      pass.is_linked = pass.is_linked or request.page ~= nil
       return
    end
-   if not page.next and items[1] then self.api.has_end = self.api.has_links end
+   if not page.next and items[1] then
+      self.api[self.api.has_links and "has_end" or "was_one_page"] = true
+   end
    self:finish()
 end
 
@@ -395,6 +401,7 @@ function Polled:step()
       self.has_key = items[1].has_key
       self.net.expect("key", mill.json.decode(items[1].text))
    end
+   rests.note_echo(self, all)
    local news = self:take(page, items)
    self:repeat_status(page, news)
    if all[1] then seams.note(self, pass, page, all, news) end

@@ -52,6 +52,32 @@ local function summarize(s)
       api.census and api.census.request or false, api.first_page ~= nil, api.edits or "" }
 end
 
+--- Another query may change the text of each record, and only that tells an old version in a feed.
+--- So the feed is not read again up to the last of those.
+---@param s tidemill.PolledApi
+---@param shape string the stored one
+local function skip_old_versions(s, shape)
+   local c, last = s.cursor, nil
+   if shape == c.shape or s.pass or not s:is_feed() then return end
+   for _, entry in ipairs(c:sorted()) do
+      if cursor.is_superseded(entry) and entry.place then last = entry end
+   end
+   c:raise(last and { rank = last.rank, place = last.place })
+end
+
+--- Fit a position to the script, which may have changed.
+---@param s tidemill.PolledApi
+---@param position table
+local function convert(s, position)
+   if position.seen then adopt(s, position) end
+   if not position.api then return end
+   if position.paging ~= s.o.paging then
+      s.cursor:unrank()
+      s.api = { largest = 0, given = #s.cursor.entries, is_list = s.api.is_list }
+   end
+   skip_old_versions(s, position.cursor.shape)
+end
+
 ---@param s tidemill.PolledApi
 ---@param position table?
 function M.restore(s, position)
@@ -64,11 +90,7 @@ function M.restore(s, position)
    s.api = position.api or { largest = 0, given = 0, is_counted = not position.seen }
    s.cursor = cursor.open(position.cursor, o.overlap, digest.of(o.url:match("%?.*") or ""))
    s.pass, s.witnesses, s.number = position.pass, position.witnesses or {}, position.number or 0
-   if position.seen then adopt(s, position) end
-   if position.api and position.paging ~= o.paging then
-      s.cursor:unrank()
-      s.api = { largest = 0, given = #s.cursor.entries, is_list = s.api.is_list }
-   end
+   convert(s, position)
    s.given_text, s.given_witnesses = position.api and summarize(s), mill.json.encode(s.witnesses)
    s.given_ms = s.net.now()
 end

@@ -20,6 +20,20 @@ local function rests_when_empty(s, may_rest)
    return true
 end
 
+--- Some feeds begin each page with the last record of the previous one. A page that has only that
+--- record counts as empty.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] matched, and not yet taken
+function M.note_echo(s, items)
+   local entry = not items[2] and items[1] and items[1].entry
+   s.met.is_echo = entry and entry.is_met and s:is_feed() and not s.pass.is_seeking
+end
+
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@return integer
+local function count_records(s, page) return page.next and s.met.is_echo and 0 or #page.records end
+
 --- Count the empty and the small pages in a row.
 ---@param s tidemill.PolledApi
 ---@param count integer of a page's records
@@ -59,10 +73,11 @@ end
 ---@return boolean
 local function is_at_end(s, page, news)
    if page.has_more == false then return true end
-   local order, is_small = s.api.order, count_page(s, #page.records, news)
+   local count = count_records(s, page)
+   local order, is_small = s.api.order, count_page(s, count, news)
    local may_rest = not s.net.once and not s.pass.is_seeking and order ~= "falling"
    may_rest = may_rest and not page.has_more
-   if not page.records[1] then return rests_when_empty(s, may_rest) end
+   if count == 0 then return rests_when_empty(s, may_rest) end
    return may_rest and not s.api.has_holes and order ~= "mixed"
       and rests_after(s, page, is_small, news)
 end
@@ -74,7 +89,7 @@ end
 ---@param news integer
 ---@return tidemill.PageRequest? request nil if the pass ends
 function M.choose(s, request, page, news)
-   local pass, api, is_empty = assert(s.pass), s.api, not page.records[1]
+   local pass, api, is_empty = assert(s.pass), s.api, count_records(s, page) == 0
    if news > 0 then api.tip = nil end
    if not request then return nil end
    if is_empty and api.tip and not pass.is_at_tip then

@@ -112,7 +112,7 @@ function M.is_id(name) return name:lower():find("^_?id$") ~= nil or name:find("%
 ---@param name string
 ---@return boolean
 function M.is_of_change(name)
-   name = name:lower()
+   name = name:lower():gsub("exchang", "")
    return (name:find("updat") or name:find("modif") or name:find("chang")) ~= nil
 end
 

@@ -13,7 +13,7 @@ local M = {}
 ---@class tidemill.Trail
 ---@field marks string in the order of the list
 ---@field request tidemill.PageRequest? that got the previous page
----@field ms number when that was read
+---@field ms number when the server gave its token; 0 if that was in an earlier pass
 ---@field has_news boolean? it had new records
 ---@field resume tidemill.PageRequest? during a search: where the pass was
 ---@field searches integer since the trail last grew
@@ -120,7 +120,7 @@ function M.note(s, pass, page, items, news)
    if s:is_by_value() and not (page.next or pass.trail) then return end
    local trail = pass.trail or { marks = "", searches = 0, small = 0 }
    extend(trail, items)
-   trail.request, trail.ms, trail.has_news = pass.request, s.net.now(), news > 0
+   trail.request, trail.ms, trail.has_news = pass.request, pass.request_ms or 0, news > 0
    pass.trail = trail
 end
 
@@ -239,6 +239,19 @@ local function is_among(s, items)
    end
 end
 
+--- Whether the pass has met a record, or the same one before an edit.
+---@param s tidemill.PolledApi
+---@param places table<string, integer>
+---@param item tidemill.CursorItem matched
+---@return boolean
+local function is_seen(s, places, item)
+   local earlier = item.earlier
+   if item.entry and item.entry.is_met or places[mark_of(item)] then return true end
+   if not earlier then return false end
+   local is_unique = not (s:is_by_value() or s.api.has_shared_ids)
+   return places[earlier.version] ~= nil or is_unique and earlier.is_met == true
+end
+
 --- The records of the previous page that the pass has not seen there, and the next page lacks. One
 --- without an id may be a changed one, unless it follows all known ones.
 ---@param s tidemill.PolledApi
@@ -249,9 +262,9 @@ end
 local function find_hidden(s, places, previous, items)
    local is_on_page, hidden = is_among(s, items), {}
    for _, item in ipairs(previous) do
-      local is_seen = item.entry and item.entry.is_met or places[mark_of(item)]
-         or item.earlier and places[item.earlier.version]
-      if not (is_seen or is_on_page(item)) then hidden[#hidden + 1], item.is_hidden = item, true end
+      if not (is_seen(s, places, item) or is_on_page(item)) then
+         hidden[#hidden + 1], item.is_hidden = item, true
+      end
       while places[mark_of(item)] and hidden[1] and not hidden[#hidden].id do
          hidden[#hidden] = nil
       end
