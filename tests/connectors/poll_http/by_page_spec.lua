@@ -155,3 +155,22 @@ it("says that it must read from the first page if its token has expired", functi
    run:once()
    assert.matches("first page", run.warnings.expired_pages)
 end)
+
+it("finds a record that deletions have moved far back, or says that it may miss it", function()
+   for _, count in ipairs { 300, 2500 } do
+      local list = refill({}, 1, count)
+      local run = simulation.run_of_list({ key = "id" }, list, 20)
+      local pass, due = run.api.pass, run.api.now + 100000
+      function run.api.pass(api, ms)
+         pass(api, ms)
+         if api.now >= due + 20000 and #list == count + 59 then -- it is late, and the pages shift
+            table.insert(list, count + 1, '{"id":0}')
+            for _ = 1, 70 do table.remove(list, 100) end
+         elseif api.now >= due + 10000 and #list == count then
+            for n = count + 1, count + 59 do list[n] = ('{"id":%d}'):format(n) end
+         end
+      end
+      run:live(due + 60000)
+      assert(#run.records == count + 60 or count > 2000 and run.warnings.shifted_pages, count)
+   end
+end)

@@ -103,6 +103,25 @@ it("so it is if the url asks for the order of change", function()
    end
 end)
 
+it("a record that has moved is young again, so a late one behind it comes", function()
+   for _, is_reversed in ipairs { false, true } do
+      local list, run, record = untouched(300, is_reversed, "http://127.0.0.1/?sort=updated")
+      local pass, step = run.api.pass, 0
+      function run.api.pass(api, ms)
+         pass(api, ms)
+         step = step + (ms >= 10000 and 1 or 0)
+         if step == 2 and list[281]:find('"id":281') then
+            for id = 281, 300 do list[id] = record(581 - id, 1000 + id) end
+            list[301] = record(301, 2000)
+         elseif step == 3 and not list[302] then
+            table.insert(list, 281, record(302, 999))
+         end
+      end
+      run:live(run.api.now + 60000)
+      assert.equal(322, #run.records, is_reversed)
+   end
+end)
+
 it("without a key, it says so if an edited record comes again", function()
    for _, case in ipairs { { {}, true }, { { cursor = "created_at" }, true },
       { { repeats = false }, false }, { { cursor = "updated_at" }, false },

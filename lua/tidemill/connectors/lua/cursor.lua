@@ -407,6 +407,7 @@ function Cursor:renew(item, now)
       for _, old in ipairs(self.by.digest[item.digest] or NONE) do old.digest = SUPERSEDED end
       self.by.digest[item.digest] = nil
    elseif item.has_key and item.earlier then
+      if item.changed_at then item.earlier.ms = now end -- it has moved to the newest end
       return item.earlier
    end
    local entry = { digest = item.digest, version = item.version, ms = now, rank = "", number = 0 }

@@ -249,6 +249,25 @@ local function note_nameless_behind(met, items)
    end
 end
 
+--- A pass from the floor begins with settled records. If it does not, the pages may have shifted so
+--- far that it has passed over others.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[] of its first page
+---@return boolean
+local function lacks_settled(s, pass, items)
+   local c = s.cursor
+   if not (pass.is_whole and pass.from) or pass.is_at_tip then return false end
+   for _, item in ipairs(items) do
+      local entry = item.entry
+      if entry and c:is_settled(entry) then return false end
+   end
+   for _, entry in ipairs(c.entries) do
+      if entry.rank > pass.from and c:is_settled(entry) then return true end
+   end
+   return false
+end
+
 --- Rank the records of a page.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -272,7 +291,9 @@ function M.forgotten(s, pass, items, page)
    local first_new = find_first_new(s, pass, items, first_known)
    s.met.has_grown_inside = s.met.has_grown_inside or has_grown_inside(s, items, first_new)
    note_nameless(s.met, items, first_new)
-   if items[1] then pass.has_begun = true end
+   if items[1] and not pass.has_begun then
+      pass.has_begun, pass.has_overshot = true, lacks_settled(s, pass, items) or nil
+   end
    return function(i) return i < first_new end
 end
 
@@ -372,18 +393,30 @@ local function count_kept(s)
    return s.api.order == "falling" and ANCHORS or PAGES_KEPT * s.api.largest
 end
 
+--- Say if a pass from the floor has not found its place. A sweep makes up for that, if it can.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param have_left boolean as from have_records_left
+local function check_shift(s, pass, have_left)
+   local api = s.api
+   if pass.has_overshot and sweeps.keeps_all(s) then api.swept_ms = nil end
+   if not (s.cursor.floor and api.has_end) then return end
+   local is_lost = not pass.has_met_known and (have_left or api.order == "falling")
+   if is_lost or pass.has_overshot then
+      s.net.warn("shifted_pages", ("%s, so records may be missed or come twice; page by a cursor")
+         :format(is_lost and "none of the last records is where it was"
+            or "the pages have shifted far"))
+   end
+end
+
 --- A pass from the floor has ended.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param have_left boolean as from have_records_left
 local function settle(s, pass, have_left)
-   local c, api, is_falling = s.cursor, s.api, s.api.order == "falling"
-   if c.floor and api.has_end and not pass.has_met_known and (have_left or is_falling) then
-      s.net.warn("shifted_pages", "none of the last records is where it was, so records may be "
-         .. "missed or come twice; page by a cursor")
-   end
+   check_shift(s, pass, have_left)
    if pass.is_thorough and not (have_left and pass.pages > 1) then
-      c:settle(pass.began_ms, count_kept(s))
+      s.cursor:settle(pass.began_ms, count_kept(s))
    end
 end
 

@@ -46,39 +46,40 @@ local function is_still_listed(s, pass, entry)
 end
 
 --- If the newest come first, a pass may meet another version of a record. Either the list has both,
---- or the record was edited, and new ones have pushed it on to this page. Then it counts as known.
+--- or the record has changed, and new ones have pushed it on to this page.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
-local function review_second_meetings(s, pass, items)
-   local met, is_checked = s.met, false
-   for _, item in ipairs(items) do
+---@return boolean
+local function lists_both_versions(s, pass, items)
+   local met = s.met
+   for _, item in ipairs((met.checks or 0) < CHECKS_MAX and items or {}) do
       if not item.entry and item.earlier and item.earlier.is_met and not item.is_plain then
-         if not is_checked and (met.checks or 0) < CHECKS_MAX then
-            met.checks, is_checked = (met.checks or 0) + 1, true
-            s.api.has_shared_ids = is_still_listed(s, pass, item.earlier) or nil
-         end
-         if s.api.has_shared_ids then return end
-         item.entry = item.earlier
+         met.checks = (met.checks or 0) + 1
+         return is_still_listed(s, pass, item.earlier)
       end
    end
+   return false
 end
 
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
-local function find_shared_ids(s, pass, items)
-   if s.api.has_shared_ids then return end
-   if s.api.order == "falling" then return review_second_meetings(s, pass, items) end
-   s.api.has_shared_ids = has_further_versions(items) or nil
+---@return boolean
+local function shows_shared_ids(s, pass, items)
+   if s.api.order == "falling" then return lists_both_versions(s, pass, items) end
+   return has_further_versions(items)
 end
 
 -- --- what changed records do ---
 
+--- If the oldest come first, a record that a pass meets again has moved.
+---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem
 ---@return boolean
-local function may_be_edit(item)
-   return item.earlier ~= nil and not (item.earlier.is_met or item.is_plain)
+local function may_be_edit(s, item)
+   if not item.earlier or item.is_plain then return false end
+   return s.api.order == "falling" or not item.earlier.is_met
 end
 
 --- Whether a changed record has stayed on the older side of one that was changed before it. If all
@@ -93,7 +94,7 @@ local function has_edit_in_place(s, items)
    for i = first, last, step do
       local item = items[i]
       local rank = scale.rank(item.changed_at or "")
-      is_found = is_found or rank and may_be_edit(item) and rank > earliest
+      is_found = is_found or rank and may_be_edit(s, item) and rank > earliest
       if rank and item.entry and rank < earliest then earliest = rank end
       ranks[#ranks + 1] = rank
    end
@@ -226,7 +227,7 @@ local function pass_over_edits(s, items, count)
    for i = 1, count do
       local item = items[i]
       local is_version = s.api.edits == "move" and item.changed_at
-      if may_be_edit(item) and not (item.entry or is_version) then
+      if may_be_edit(s, item) and not (item.entry or is_version) then
          if not s.api.edits and is_undecided(s, item) then doubt_edit(s, item) end
          item.entry = item.earlier
       end
@@ -316,7 +317,7 @@ function M.review(s, pass, page, items)
    local api = s.api
    if s.o.cursor then return end
    if s:is_feed() then find_returns(s, pass, page, items) end
-   find_shared_ids(s, pass, items)
+   api.has_shared_ids = api.has_shared_ids or shows_shared_ids(s, pass, items)
    if api.has_shared_ids then return end
    if api.order and api.edits ~= "stay" and has_edit_in_place(s, items) then
       api.edits = "stay"
