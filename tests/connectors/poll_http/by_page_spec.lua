@@ -174,3 +174,22 @@ it("finds a record that deletions have moved far back, or says that it may miss 
       assert(#run.records == count + 60 or count > 2000 and run.warnings.shifted_pages, count)
    end
 end)
+
+it("records that expire are no shift, if links name the last record", function()
+   local first, last = 1, 0
+   local api = simulation.played_api({}, function(path)
+      local from, texts = math.max(tonumber(path:match("after=(%d+)") or 0) + 1, first), {}
+      for n = from, math.min(from + 19, last) do
+         texts[#texts + 1] = ('{"id":%d}'):format(n)
+      end
+      return "[" .. table.concat(texts, ",") .. "]",
+         { link = last > from + 19 and ("<?after=%d>; rel=next"):format(from + 19) or nil }
+   end)
+   function api.pass(_, ms)
+      api.now, last = api.now + ms, last + math.floor(ms / 200)
+      first = math.max(last - 125, 1)
+   end
+   local run = simulation.new(api)
+   run:live(api.now + 900000)
+   assert.same({ last - 50, {} }, { #run.records, run.warnings })
+end)

@@ -107,11 +107,11 @@ end
 ---@param a tidemill.CursorEntry
 ---@param b tidemill.CursorEntry
 ---@return boolean
-local function is_lower(a, b) return a.rank < b.rank or a.rank == b.rank and a.number < b.number end
+function M.is_lower(a, b) return a.rank < b.rank or a.rank == b.rank and a.number < b.number end
 
 ---@return tidemill.CursorEntry[] entries the lowest first
 function Cursor:sorted()
-   table.sort(self.entries, is_lower)
+   table.sort(self.entries, M.is_lower)
    return self.entries
 end
 

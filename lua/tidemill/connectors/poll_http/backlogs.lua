@@ -71,8 +71,8 @@ function M.await(s, give)
    pass.began_ms = net.now()
 end
 
---- Whether the position forgets only records of the backlog at a start. The job has waited for
---- their late neighbours.
+--- Whether the position is still forgetting a backlog that was there when the job started. No
+--- record appears late among those, since the job has waited for `overlap`.
 ---@param api table
 ---@return boolean
 local function forgets_backlog(api)

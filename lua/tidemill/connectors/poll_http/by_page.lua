@@ -148,7 +148,8 @@ local function has_known_above(items, rank)
    return false
 end
 
---- On the pages that only a sweep reads, a changed record comes again only if such records move.
+--- On the pages that only a sweep reads, a changed record counts as known, unless the list is in
+--- the order of change.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
@@ -393,16 +394,24 @@ local function count_kept(s)
    return s.api.order == "falling" and ANCHORS or PAGES_KEPT * s.api.largest
 end
 
+--- Whether the pass has met the first record of the list. Then the older ones have expired.
+---@param s tidemill.PolledApi
+---@return boolean
+local function has_read_from_head(s)
+   local items = s:look {}
+   return items ~= nil and (not items[1] or items[1].entry ~= nil and items[1].entry.is_met == true)
+end
+
 --- Say if a pass from the floor has not found its place. A sweep makes up for that, if it can.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param have_left boolean as from have_records_left
 local function check_shift(s, pass, have_left)
-   local api = s.api
-   if pass.has_overshot and sweeps.keeps_all(s) then api.swept_ms = nil end
+   local api, has_overshot = s.api, pass.has_overshot and not has_read_from_head(s)
+   if has_overshot and sweeps.keeps_all(s) then api.swept_ms = nil end
    if not (s.cursor.floor and api.has_end) then return end
    local is_lost = not pass.has_met_known and (have_left or api.order == "falling")
-   if is_lost or pass.has_overshot then
+   if is_lost or has_overshot then
       s.net.warn("shifted_pages", ("%s, so records may be missed or come twice; page by a cursor")
          :format(is_lost and "none of the last records is where it was"
             or "the pages have shifted far"))

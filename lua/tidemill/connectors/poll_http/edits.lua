@@ -10,70 +10,10 @@ local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
 
-local VERSIONS_TO_TRUST = 3 -- fewer may be records that have moved
-local CHECKS_MAX = 3 -- in a pass, for an id that two records share
-
--- --- ids that records share ---
-
---- If the oldest come first: whether most records of a page are further versions of those that this
---- pass has met. A page that has only shifted would also have unchanged ones.
----@param items tidemill.CursorItem[]
----@return boolean
-local function has_further_versions(items)
-   local count = 0
-   for _, item in ipairs(items) do
-      if item.entry and item.entry.is_met then return false end
-      count = count + (item.earlier and item.earlier.is_met and 1 or 0)
-   end
-   return count >= math.max(VERSIONS_TO_TRUST, #items / 2)
-end
-
---- Whether a list with the newest first still has the version of an entry that this pass has met.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param entry tidemill.CursorEntry
----@return boolean
-local function is_still_listed(s, pass, entry)
-   local count = 0
-   for items in s:look_ahead { records = {}, next = {} } do
-      for _, item in ipairs(items) do
-         if item.entry == entry then return item.version == entry.version end
-      end
-      count = count + #items
-      if count > pass.index + 2 * s.api.largest then break end -- new records push it on
-   end
-   return false
-end
-
---- If the newest come first, a pass may meet another version of a record. Either the list has both,
---- or the record has changed, and new ones have pushed it on to this page.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param items tidemill.CursorItem[]
----@return boolean
-local function lists_both_versions(s, pass, items)
-   local met = s.met
-   for _, item in ipairs((met.checks or 0) < CHECKS_MAX and items or {}) do
-      if not item.entry and item.earlier and item.earlier.is_met and not item.is_plain then
-         met.checks = (met.checks or 0) + 1
-         return is_still_listed(s, pass, item.earlier)
-      end
-   end
-   return false
-end
-
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param items tidemill.CursorItem[]
----@return boolean
-local function shows_shared_ids(s, pass, items)
-   if s.api.order == "falling" then return lists_both_versions(s, pass, items) end
-   return has_further_versions(items)
-end
-
 -- --- what changed records do ---
 
---- If the oldest come first, a record that a pass meets again has moved.
+--- Whether a changed record may be in its old place. One that a pass meets twice is there only if
+--- the newest come first, and new records have pushed it on.
 ---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem
 ---@return boolean
@@ -261,13 +201,24 @@ local function count_known(pass, items)
    return count
 end
 
+--- Some feeds begin each page with the last record of the previous one.
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+---@return integer count 0 or 1
+local function count_echoes(pass, items)
+   if not items[1] then return 0 end
+   local last = pass.last_version
+   pass.last_version = items[#items].version
+   return items[1].version == last and 1 or 0
+end
+
 --- The entry of an item that has an id, and is in its place on a page.
 ---@param item tidemill.CursorItem
 ---@return tidemill.CursorEntry?
 local function entry_of(item) return item.id and not item.is_hidden and item.entry or nil end
 
 --- Whether no known record follows a page. Else the old versions at its end are in their places.
---- That is assumed of a feed which is known to list all versions.
+--- A feed that lists all versions is not asked, since an old one is always followed by the newest.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -292,7 +243,7 @@ end
 ---@param items tidemill.CursorItem[]
 local function find_returns(s, pass, page, items)
    local follows_known, renewed = nil, {}
-   for i = count_known(pass, items) + 1, #items do
+   for i = math.max(count_known(pass, items), count_echoes(pass, items)) + 1, #items do
       local item, entry = items[i], entry_of(items[i])
       if entry and (cursor.is_superseded(entry) or renewed[item.digest]) then
          if follows_known == nil and is_ahead(pass, entry) then
@@ -317,7 +268,6 @@ function M.review(s, pass, page, items)
    local api = s.api
    if s.o.cursor then return end
    if s:is_feed() then find_returns(s, pass, page, items) end
-   api.has_shared_ids = api.has_shared_ids or shows_shared_ids(s, pass, items)
    if api.has_shared_ids then return end
    if api.order and api.edits ~= "stay" and has_edit_in_place(s, items) then
       api.edits = "stay"
@@ -336,8 +286,8 @@ function M.warn_of_repeat(s, item)
    local has_versions = api.edits == "move" or api.has_shared_ids or s:is_feed()
    if o.cursor then has_versions = not digest.is_of_creation(o.cursor) end
    if has_versions or item.id:find("^ ") then return end
-   s.net.warn("repeated_records", "a record has changed, and comes again; to get each id once, "
-      .. 'write key = "id", or else repeats = false')
+   s.net.warn("repeated_records", "a record has changed, and comes again. To get each record "
+      .. 'once, write key = "id". If you want the changes, write repeats = false')
 end
 
 return M

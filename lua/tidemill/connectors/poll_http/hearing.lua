@@ -284,7 +284,8 @@ local function is_second_change(s, item)
    return #s.witnesses < COUNT and s:is_by_value() and item.earlier ~= nil and not item.entry
 end
 
---- Whether a changed record is surely that of its witness. A key and a time of creation say so too.
+--- Whether a changed record is surely that of its witness: it has the same key and time of
+--- creation, or was updated since.
 ---@param s tidemill.PolledApi
 ---@param witness tidemill.Witness
 ---@param item tidemill.CursorItem
@@ -386,11 +387,11 @@ end
 local function renew(s, search, keeps_gone)
    local list, is_falling = {}, s.api.order == "falling"
    for i = 1, is_falling and 0 or math.min(#(search.head or {}), COUNT) do
-      witnesses.add(list, reunion.witness_of(s.o, search.head[i]))
+      witnesses.add(list, reunion.witness_of(s, search.head[i]))
    end
    for i = is_falling and 1 or math.max(#s.witnesses - COUNT + 1, 1), #s.witnesses do
       if search.found[i] then
-         witnesses.add(list, reunion.witness_of(s.o, search.found[i]))
+         witnesses.add(list, reunion.witness_of(s, search.found[i]))
       elseif search.is_cut or keeps_gone then
          witnesses.add(list, s.witnesses[i])
       end

@@ -1,20 +1,24 @@
 --- How records are told apart in a list whose places are opaque (by_page.lua). edits.lua then
 --- decides on those that have changed.
 local json_text = require "tidemill.connectors.lua.json_text"
+local mill = require("tidemill.connectors.lua.shipped").mill
 local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
 
 local STEPS_TO_TRUST = 3 -- fewer against the order may be late records
-local ORDER_PARAMETERS = { sort = true, sortby = true, sortfield = true, sortkey = true,
-   order = true, orderby = true, ordering = true }
+local ORDERS = { order = true, orderby = true, orderfield = true, ordering = true } -- parameters
 
 --- The time of change by which a url asks for the order, as in sort=-updated_at.
 ---@param url string
 ---@return string? name in lower case
 local function asked_order(url)
-   for name, value in url:lower():gmatch("[?&]([^=&]*)=%-?([%w_]*)") do
-      if ORDER_PARAMETERS[name:gsub("%A", "")] and scale.is_of_change(value) then return value end
+   for name, value in url:gmatch("[?&]([^=&]*)=([^&]*)") do
+      name = mill.url.decode(name):lower():gsub("%A", "")
+      local first = mill.url.decode(value):lower():match("^[^,]*")
+      for word in first:gmatch("[%w_]+") do
+         if (name:find("^sort") or ORDERS[name]) and scale.is_of_change(word) then return word end
+      end
    end
    return nil
 end

@@ -12,6 +12,7 @@ local positions = require "tidemill.connectors.poll_http.positions"
 local rests = require "tidemill.connectors.poll_http.rests"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local seams = require "tidemill.connectors.poll_http.seams"
+local shared_ids = require "tidemill.connectors.poll_http.shared_ids"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
@@ -19,7 +20,7 @@ local M = {}
 --- It is stored, so that a pass goes on after a failure. The ways of paging add their own fields.
 ---@class tidemill.PagePass: tidemill.CursorPass
 ---@field request tidemill.PageRequest the next one
----@field request_ms number? when a page led to that
+---@field request_ms number? when the previous page named that request
 ---@field began_ms number
 ---@field is_whole boolean it began at the floor
 ---@field is_thorough boolean? it begins at the floor, and takes no short page for the last
@@ -50,6 +51,7 @@ local M = {}
 ---@field doubted_edits table<tidemill.CursorEntry, string> the versions that were warned of
 ---@field is_adopting boolean? the entries are from release 0.4.0
 ---@field has_key boolean? a record has had the field `key`
+---@field is_heard boolean? in this poll
 ---@field has_swept boolean? in this poll
 ---@field has_checked_room boolean? since the start (sweeps.lua)
 ---@field must_look_back boolean? the next pass is thorough
@@ -200,16 +202,17 @@ function Polled:begin(is_thorough, is_sweep)
       request = {}, is_whole = false, began_ms = now, pages = 0, empty = 0, small = 0,
       is_due = is_due, is_first = not c.entries[1] and not c.floor,
       is_thorough = is_thorough or is_due or self.must_look_back, is_sweep = is_sweep,
-      is_confirmed = last.is_confirmed, is_heard = last.is_heard, backlog_ms = last.backlog_ms,
-      has_met_new = last.has_met_new,
+      is_confirmed = last.is_confirmed or self.is_heard, is_heard = last.is_heard or self.is_heard,
+      backlog_ms = last.backlog_ms, has_met_new = last.has_met_new,
    }
    self.met, self.must_look_back = {}, false
    self:way().begin(self, self.pass)
    reunion.begin(self, self.pass)
 end
 
---- A hearing has let the source go on.
+--- A hearing has let the source go on. That holds for all passes of this poll.
 function Polled:trust()
+   self.is_heard = true
    if not self.pass then self:begin(true) end
    self.pass.is_confirmed, self.pass.is_heard, self.given_text = true, true, nil
 end
@@ -360,6 +363,7 @@ function Polled:fetch()
    end)
    if warning then net.warn("restless_fields", warning) end
    if versions then seams.replace_versions(self, pass, versions) end
+   if shared_ids.find(self, pass, page, items) then return nil end
    self.needs_hearing = reunion.see(self, pass, items)
    if self.needs_hearing then return nil end
    self.api.largest = math.max(self.api.largest, #items)
@@ -452,7 +456,7 @@ function Polled:catch_up(give, round)
    if self.needs_hearing then return end
    sweeps.take_census(self, round)
    positions.store(self, give, true)
-   self.has_caught_up = true
+   self.has_caught_up, self.is_heard = true, false
    if self.net.now() - (self.doubted_ms or 0) >= DOUBT_MS then self.net.notice(nil) end
 end
 

@@ -52,17 +52,15 @@ local function summarize(s)
       api.census and api.census.request or false, api.first_page ~= nil, api.edits or "" }
 end
 
---- Another query may change the text of each record, and only that tells an old version in a feed.
---- So the feed is not read again up to the last of those.
+--- An old version of a record is known only by its text, which another query may change.
 ---@param s tidemill.PolledApi
----@param shape string the stored one
-local function skip_old_versions(s, shape)
-   local c, last = s.cursor, nil
-   if shape == c.shape or s.pass or not s:is_feed() then return end
-   for _, entry in ipairs(c:sorted()) do
-      if cursor.is_superseded(entry) and entry.place then last = entry end
+local function warn_of_old_versions(s)
+   for _, entry in ipairs(s.cursor.entries) do
+      if cursor.is_superseded(entry) then
+         return s.net.warn("repeated_records", "the query has changed, so old versions of the last "
+            .. "records come again if that changes their text")
+      end
    end
-   c:raise(last and { rank = last.rank, place = last.place })
 end
 
 --- Fit a position to the script, which may have changed.
@@ -75,7 +73,7 @@ local function convert(s, position)
       s.cursor:unrank()
       s.api = { largest = 0, given = #s.cursor.entries, is_list = s.api.is_list }
    end
-   skip_old_versions(s, position.cursor.shape)
+   if position.cursor.shape ~= s.cursor.shape then warn_of_old_versions(s) end
 end
 
 ---@param s tidemill.PolledApi

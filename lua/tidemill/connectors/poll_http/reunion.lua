@@ -12,9 +12,13 @@ local HELD_PAGES_MAX, HELD_BYTES_MAX = 100, 16 * 1024 * 1024
 local NONE = {}
 
 --- By what a record is found again.
+---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem|tidemill.CursorEntry
 ---@return string?
-function M.name_of(item) return item.digest ~= digest.UNKNOWN and item.digest or item.version end
+function M.name_of(s, item)
+   if s.api.has_shared_ids or item.digest == digest.UNKNOWN then return item.version end
+   return item.digest
+end
 
 --- By what a record is found after its cursor has changed.
 ---@param o table
@@ -38,37 +42,40 @@ function M.birth_of(text)
    return json and scale.rank(json_text.plain(json) or "")
 end
 
----@param o table
+---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem
 ---@return tidemill.Witness
-function M.witness_of(o, item)
+function M.witness_of(s, item)
+   local o = s.o
    local own = { id = true, [o.cursor or ""] = true, [o.key or ""] = true }
-   local witness = witnesses.make(item.text, M.name_of(item), own)
+   local witness = witnesses.make(item.text, M.name_of(s, item), own)
    witness.key, witness.value = M.key_of(o, item), o.cursor and item.salt or item.changed_at
    witness.birth = M.birth_of(item.text)
    return witness
 end
 
---- Whether a record only has the cursor value of a witness. It has no name to tell more.
+--- Whether a record has only the cursor value or the shared id of a witness, and another text.
 ---@param s tidemill.PolledApi
 ---@param witness tidemill.Witness
 ---@param item tidemill.CursorItem
 ---@return boolean
 local function is_guess(s, witness, item)
-   if not (item.id or ""):find("^ ") then return false end
+   if not (s.api.has_shared_ids or (item.id or ""):find("^ ")) then return false end
    return (witnesses.compare(witness, item.text, s.api.fickle or NONE) or "same") ~= "same"
 end
 
---- A feed may list only the last version of a record.
+--- A witness may be from before its id turned out to be shared. A feed may list only the last
+--- version of a record.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[]
+---@param found table<integer, tidemill.CursorItem>
 ---@param guesses table<integer, tidemill.CursorItem>
-local function guess_by_keys(s, items, guesses)
-   if not (s.api.has_shared_ids and s:is_feed()) then return end
-   for _, item in ipairs(items) do
+local function find_by_keys(s, items, found, guesses)
+   for _, item in ipairs(s.api.has_shared_ids and items or NONE) do
       local key = M.key_of(s.o, item)
       for i, witness in ipairs(key and s.witnesses or NONE) do
-         if witness.key == key then guesses[i] = item end
+         if witness.key == key and not is_guess(s, witness, item) then found[i] = item end
+         if witness.key == key and s:is_feed() then guesses[i] = item end
       end
    end
 end
@@ -80,9 +87,9 @@ end
 ---@param guesses table<integer, tidemill.CursorItem> gets those that may be another version
 function M.find(s, items, found, guesses)
    local may_move = s.o.cursor and s.o.cursor ~= (s.o.key or "id")
-   guess_by_keys(s, items, guesses)
+   find_by_keys(s, items, found, guesses)
    for _, item in ipairs(items) do
-      local place, key = M.name_of(item), may_move and M.key_of(s.o, item)
+      local place, key = M.name_of(s, item), may_move and M.key_of(s.o, item)
       for i, witness in ipairs(s.witnesses) do
          if witness.place == place and is_guess(s, witness, item) then
             guesses[i] = item
@@ -164,7 +171,7 @@ end
 local function note_head(s, items)
    local head = s.pass.head or {}
    for i = 1, math.min(#items, 2 * witnesses.COUNT - #head) do
-      table.insert(head, 1, M.witness_of(s.o, items[i]))
+      table.insert(head, 1, M.witness_of(s, items[i]))
    end
    s.pass.head = head
 end
@@ -178,7 +185,7 @@ function M.note(s, items)
    s.met.newest = newest
    for i, item in ipairs(items) do
       if not s.witnesses[count] and s.pass.is_confirmed then
-         witnesses.add(s.witnesses, M.witness_of(s.o, item))
+         witnesses.add(s.witnesses, M.witness_of(s, item))
       elseif i > #items - count then
          newest[#newest + 1] = item
          if newest[count + 1] then table.remove(newest, 1) end
@@ -193,7 +200,7 @@ function M.keep(s, pass)
    if not pass.is_confirmed then return end
    for _, witness in ipairs(pass.head or NONE) do witnesses.add(s.witnesses, witness, true) end
    for _, item in ipairs(s.met.newest or NONE) do
-      witnesses.add(s.witnesses, M.witness_of(s.o, item), s.api.order == "falling")
+      witnesses.add(s.witnesses, M.witness_of(s, item), s.api.order == "falling")
    end
 end
 

@@ -133,12 +133,13 @@ end
 local function count_falling(s, census, items)
    local first, shift = nil, s.api.given - census.given
    for i, item in ipairs(items) do
-      if reunion.name_of(item) == census.last then first = i + 1 end
+      if reunion.name_of(s, item) == census.last then first = i + 1 end
    end
    if not (first or census.has_begun) or not items[1] then return end
    local repeated = not first and shift > #items and shift or 0
    census.count = census.count + #items - (first or 1) + 1 - repeated
-   census.has_begun, census.last, census.given = true, reunion.name_of(items[#items]), s.api.given
+   census.has_begun, census.given = true, s.api.given
+   census.last = reunion.name_of(s, items[#items])
 end
 
 ---@param s tidemill.PolledApi
@@ -146,7 +147,7 @@ end
 local function new_census(s)
    local oldest = s.cursor:sorted()[1]
    return { request = {}, count = 0, forgotten = count_forgotten(s), given = s.api.given,
-      last = oldest and reunion.name_of(oldest) }
+      last = oldest and reunion.name_of(s, oldest) }
 end
 
 --- Count one page.

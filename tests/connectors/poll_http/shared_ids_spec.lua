@@ -1,0 +1,42 @@
+-- Goal: records that share an id all come, however seldom they do. Method: a log of devices.
+local mock_api = require "tests.connectors.poll_http.mock_api"
+local simulation = require "tests.connectors.poll_http.simulation"
+
+local function judge(list, run)
+   local counts = {}
+   for _, text in ipairs(run.records) do counts[text] = (counts[text] or 0) + 1 end
+   for _, text in ipairs(list) do
+      if counts[text] ~= 1 then return ("%s comes %d times"):format(text, counts[text] or 0) end
+   end
+   return run.api.requests > 2000 and "it does not rest" or next(run.warnings)
+end
+
+--- @return what is wrong, and the run
+local function run_log(seed)
+   local roll = mock_api.dice(seed)
+   local list, field = { is_reversed = roll(2) == 1 }, ({ "ts", "updated_at" })[roll(2)]
+   local devices, is_in_turn = ({ 12, 40, 300, 2000 })[roll(4)], roll(2) == 1
+   local function add(count)
+      for n = #list + 1, #list + count do
+         local device = is_in_turn and n % devices or roll(devices)
+         list[n] = ('{"id":"d%x","n":%d,"%s":%d}'):format(device * 7919, n, field, 1.7e9 + n)
+      end
+   end
+   local run = simulation.run_of_list({ key = roll(2) == 1 and "id" or nil }, list, 10 * roll(3))
+   local pass, rounds, restarts = run.api.pass, 0, roll(2) == 1
+   function run.api.pass(api, ms)
+      pass(api, ms)
+      rounds = rounds + (ms >= 10000 and 1 or 0)
+      add(ms >= 10000 and rounds < 20 and ({ 1, 2, 3, 60 })[roll(4)] or 0)
+   end
+   add(({ 8, 25, 35, 120 })[roll(4)])
+   local ok, failure = pcall(function()
+      for _ = 1, restarts and 10 or 1 do run:live(run.api.now + (restarts and 30000 or 300000)) end
+   end)
+   failure = not ok and failure or judge(list, run)
+   return failure and ("seed %d: %s"):format(seed, failure), run
+end
+
+it("each record comes once", function()
+   simulation.check_seeds(os.getenv("SHARED_SEEDS") or "1-40", run_log)
+end)
