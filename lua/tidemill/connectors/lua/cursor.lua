@@ -28,6 +28,7 @@ local M = {}
 ---@field changed_at string? a time of change that is not in its id
 ---@field may_be_twin boolean? an equal record on an earlier page may be another record
 ---@field keeps_earlier boolean? the earlier versions of the record may stay listed
+---@field is_echo boolean? it was the last of the previous page, and is not taken again
 ---@field is_hidden boolean? it had slipped between two pages
 ---@field digest string? of the id
 ---@field version string? a digest
@@ -71,6 +72,7 @@ M.LOOK_MS = 1100 -- between two looks at a changed record: longer than a second
 M.ENTRIES_BETWEEN_PASSES = 2000
 local MARKS_BYTES_MAX, GROUPS_MAX = 6 * 1024, 40
 local RESTLESS_CHANGES, LOOKS_MAX = 3, 8
+local RESTLESS_CHANGES_IN_FEED = 6 -- there, a busy record looks the same, and its versions count
 local KEPT_TEXT_BYTES_MAX = 2048
 local SUPERSEDED = ("="):rep(digest.SIZE) -- in the place of the digest of an id
 local NONE, LOWEST = {}, { rank = "" }
@@ -272,6 +274,20 @@ function Cursor:match(items, pass)
    self:match_ids(items, taken)
 end
 
+--- Whether a record with the text of an item is remembered.
+---@param item tidemill.CursorItem matched
+---@return boolean
+function Cursor:has_text(item) return self.by.version[item.version] ~= nil end
+
+--- A digest of the records of a page.
+---@param items tidemill.CursorItem[] matched
+---@return string
+function M.digest_page(items)
+   local versions = {}
+   for i, item in ipairs(items) do versions[i] = item.version end
+   return digest.of(table.concat(versions))
+end
+
 --- The records that have changed, and that no other record of the page can be mistaken for.
 ---@param items tidemill.CursorItem[]
 ---@param is_probe boolean? also those that could change
@@ -313,6 +329,12 @@ local function find_lasting(last, item)
    return names
 end
 
+---@param item tidemill.CursorItem
+---@return integer count of changes in a row that show a restless field
+local function changes_needed(item)
+   return item.keeps_earlier and item.earlier and RESTLESS_CHANGES_IN_FEED or RESTLESS_CHANGES
+end
+
 --- Compare the changed records of one more look with those of the earlier looks.
 ---@param watched table<string, { item: tidemill.CursorItem, names: table?, changes: integer }>
 ---@param changed table<string, tidemill.CursorItem>
@@ -328,7 +350,7 @@ local function watch(watched, changed)
          finding = "calm"
       elseif last then
          now.changes, now.names = last.changes + 1, find_lasting(last, item)
-         restless, has_others = now.changes >= RESTLESS_CHANGES and now.names or restless, true
+         restless, has_others = now.changes >= changes_needed(item) and now.names or restless, true
       end
       watched[id] = now
    end

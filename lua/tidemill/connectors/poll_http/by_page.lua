@@ -8,6 +8,7 @@ local edits = require "tidemill.connectors.poll_http.edits"
 local identity = require "tidemill.connectors.poll_http.identity"
 local order = require "tidemill.connectors.poll_http.order"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
+local twins = require "tidemill.connectors.poll_http.twins"
 
 local M = {}
 
@@ -63,7 +64,18 @@ function M.begin(s, pass)
    pass.must_check_head = pass.is_thorough or not api.order
 end
 
-M.items, M.check = identity.items, order.check
+M.items = identity.items
+
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[] matched
+---@return "take"|"anew" verdict as from order.check
+function M.check(s, pass, page, items)
+   local verdict = order.check(s, pass, page, items)
+   if verdict == "take" then twins.review(s, pass, page, items) end
+   return verdict
+end
 
 -- --- the records ---
 
@@ -295,7 +307,7 @@ function M.forgotten(s, pass, items, page)
    if items[1] and not pass.has_begun then
       pass.has_begun, pass.has_overshot = true, lacks_settled(s, pass, items) or nil
    end
-   return function(i) return i < first_new end
+   return function(i) return i < first_new or items[i].is_echo == true end
 end
 
 --- Check that the parameter has led to the records after an id.

@@ -174,89 +174,6 @@ local function pass_over_edits(s, items, count)
    end
 end
 
--- --- returns ---
-
---- Whether a pass has yet to come to an entry.
----@param pass tidemill.PagePass
----@param entry tidemill.CursorEntry
----@return boolean
-local function is_ahead(pass, entry)
-   return not (pass.is_at_tip or entry.is_met) and entry.rank > (pass.from or "")
-end
-
---- How many records of a page were there at the last pass: those up to the last that is surely in
---- its old place. That is a newest version which the pass expects, or which no new record precedes.
----@param pass tidemill.PagePass
----@param items tidemill.CursorItem[]
----@return integer count
-local function count_known(pass, items)
-   local count, has_new = 0, false
-   for i, item in ipairs(items) do
-      local entry = item.entry
-      has_new = has_new or not entry
-      if entry and not cursor.is_superseded(entry) and (is_ahead(pass, entry) or not has_new) then
-         count = i
-      end
-   end
-   return count
-end
-
---- Some feeds begin each page with the last record of the previous one.
----@param pass tidemill.PagePass
----@param items tidemill.CursorItem[]
----@return integer count 0 or 1
-local function count_echoes(pass, items)
-   if not items[1] then return 0 end
-   local last = pass.last_version
-   pass.last_version = items[#items].version
-   return items[1].version == last and 1 or 0
-end
-
---- The entry of an item that has an id, and is in its place on a page.
----@param item tidemill.CursorItem
----@return tidemill.CursorEntry?
-local function entry_of(item) return item.id and not item.is_hidden and item.entry or nil end
-
---- Whether no known record follows a page. Else the old versions at its end are in their places.
---- A feed that lists all versions is not asked, since an old one is always followed by the newest.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param page tidemill.PageAnswer
----@return boolean
-local function ends_known(s, pass, page)
-   if s.api.has_shared_ids then return false end
-   for items in s:look_ahead(page) do
-      for _, item in ipairs(items) do
-         local entry = item.entry
-         if not entry then return true end
-         if not cursor.is_superseded(entry) and is_ahead(pass, entry) then return false end
-      end
-   end
-   return true
-end
-
---- In a feed, a record may return to an earlier text: open, closed, open. An earlier text is a new
---- version if it follows all known records, or if the pass has left its old place behind.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param page tidemill.PageAnswer
----@param items tidemill.CursorItem[]
-local function find_returns(s, pass, page, items)
-   local follows_known, renewed = nil, {}
-   for i = math.max(count_known(pass, items), count_echoes(pass, items)) + 1, #items do
-      local item, entry = items[i], entry_of(items[i])
-      if entry and (cursor.is_superseded(entry) or renewed[item.digest]) then
-         if follows_known == nil and is_ahead(pass, entry) then
-            follows_known = ends_known(s, pass, page)
-         end
-         if follows_known or not is_ahead(pass, entry) then
-            item.entry = not renewed[item.digest] and s.cursor:find_newest(item) or nil
-         end
-      end
-      if not item.entry then follows_known, renewed[item.digest] = true, true end
-   end
-end
-
 -- --- a page ---
 
 --- Learn from the changed records of a page. Those that were only edited count as known.
@@ -266,9 +183,7 @@ end
 ---@param items tidemill.CursorItem[] matched
 function M.review(s, pass, page, items)
    local api = s.api
-   if s.o.cursor then return end
-   if s:is_feed() then find_returns(s, pass, page, items) end
-   if api.has_shared_ids then return end
+   if s.o.cursor or api.has_shared_ids then return end
    if api.order and api.edits ~= "stay" and has_edit_in_place(s, items) then
       api.edits = "stay"
       return pass_over_edits(s, items, #items)

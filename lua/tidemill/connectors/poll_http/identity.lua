@@ -123,6 +123,7 @@ local function item_of(s, rules, text, value)
       item.id = name .. " " .. value
       item.changed_at = rules.changed_at and json_text.scalar(text, rules.changed_at)
       item.keeps_earlier = rules.keeps_versions
+      item.may_be_twin = s.api.has_shared_ids and s.api.order ~= "falling"
       item.is_fixed = not (rules.has_versions or item.is_plain)
    elseif s.o.cursor then
       item.id = " " .. value

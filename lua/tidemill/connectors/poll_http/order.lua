@@ -26,17 +26,20 @@ local function turn(s, is_sure)
    end
    for _, entry in ipairs(c.entries) do entry.place = "" end
    api.order, api.is_sure = "falling", is_sure
+   api.is_by_few_ids = not (is_sure or api.has_shared_ids) or nil
    api.head, api.tip, api.swept_rank = nil, nil, nil
 end
 
 --- How far the records that were first have moved down.
 ---@param head string[][]
 ---@param items tidemill.CursorItem[]
+---@param may_change boolean else a changed record may have moved to the end, and does not count
 ---@return integer? distance nil if none of them is on the page
-local function find_shift(head, items)
+local function find_shift(head, items, may_change)
    for i, item in ipairs(items) do
       for j, known in ipairs(head) do
-         if item.version == known[2] or item.id and item.digest == known[1] then return i - j end
+         local has_id = may_change and item.id and item.digest == known[1]
+         if item.version == known[2] or has_id then return i - j end
       end
    end
    return nil
@@ -61,7 +64,7 @@ end
 local function has_grown_in_front(s, page, items)
    if not s.api.head then return false end
    for number = 1, HEAD_PAGES_MAX do
-      local shift = find_shift(s.api.head, items)
+      local shift = find_shift(s.api.head, items, not s:is_feed())
       if shift then return number > 1 or shift > 0 end
       local request = page.next or s:goes_by_id() and items[1] and { value = items[#items].place }
       if not request or s.api.order == "rising" then break end
@@ -80,13 +83,32 @@ local function keep_head(s, items)
    s.api.head = head
 end
 
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer
+---@return "rising"|"falling"|nil
+local function order_of(s, page)
+   return scale.guess_order(page.records, not s.api.has_shared_ids and s.o.key)
+end
+
+--- A few ids have fallen, but they turn out to name something else than the records.
+---@param s tidemill.PolledApi
+---@return boolean has_turned
+local function turn_back(s)
+   local c, api = s.cursor, s.api
+   if not (api.is_by_few_ids and api.has_shared_ids) or c.floor or c.ceiling then return false end
+   c:abandon()
+   c:unrank()
+   api.order, api.swept_rank, api.is_by_few_ids = nil, nil, nil
+   return true
+end
+
 --- The order that the ids or times of a page show. A few falling records do not outweigh a rising
 --- order, since a change may have moved an old record to the end.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer
 ---@return "rising"|"falling"|nil
 local function guess_order(s, page)
-   local guess = scale.guess_order(page.records, s.o.key)
+   local guess = order_of(s, page)
    local is_turn = s.api.order == "rising" and guess == "falling"
    if is_turn and #page.records < RECORDS_TO_TRUST then return nil end
    return guess
@@ -121,7 +143,7 @@ end
 ---@param page tidemill.PageAnswer
 local function look_for_time(s, page)
    if s.api.is_by_time ~= false or #page.records < RECORDS_TO_TRUST_ANYWHERE then return end
-   if scale.guess_order(page.records, s.o.key) == (s.api.order or "rising") then
+   if order_of(s, page) == (s.api.order or "rising") then
       s.api.is_by_time, s.api.has_shown_time = true, true
    end
 end
@@ -143,7 +165,7 @@ end
 ---@return "take"|"anew" verdict "anew" if the order has turned, and the pass must begin again
 function M.check(s, pass, page, items)
    look_for_time(s, page)
-   if s.api.order == "falling" then return "take" end
+   if s.api.order == "falling" then return turn_back(s) and "anew" or "take" end
    local is_news, had_head = has_grown_behind(s, pass, items), s.api.head ~= nil
    if pass.is_at_head then
       if check_head(s, page, items) then return "anew" end

@@ -21,6 +21,7 @@ local M = {}
 ---@class tidemill.PagePass: tidemill.CursorPass
 ---@field request tidemill.PageRequest the next one
 ---@field request_ms number? when the previous page named that request
+---@field previous { request: table, digest: string, last: string }? the last page with records
 ---@field began_ms number
 ---@field is_whole boolean it began at the floor
 ---@field is_thorough boolean? it begins at the floor, and takes no short page for the last
@@ -52,6 +53,7 @@ local M = {}
 ---@field is_adopting boolean? the entries are from release 0.4.0
 ---@field has_key boolean? a record has had the field `key`
 ---@field is_heard boolean? in this poll
+---@field has_said_twins boolean? since the start
 ---@field has_swept boolean? in this poll
 ---@field has_checked_room boolean? since the start (sweeps.lua)
 ---@field must_look_back boolean? the next pass is thorough
@@ -379,8 +381,13 @@ function Polled:advance(page, items, news)
    local pass = assert(self.pass)
    pass.pages, pass.news, self.has_advanced = pass.pages + 1, (pass.news or 0) + news, true
    local request = self:way().next(self, pass, page, items)
+   if not items[1] and self.api.given > 0 then self.api.has_empty_end = true end
+   if items[1] then
+      pass.previous = { request = pass.request, digest = cursor.digest_page(items),
+         last = items[#items].version }
+   end
    self:check_circle(request)
-   request = rests.choose(self, request, page, news)
+   request = rests.choose(self, request, page, items, news)
    if request then
       pass.request, pass.request_ms = request, self.net.now()
       pass.is_linked = pass.is_linked or request.page ~= nil
@@ -405,7 +412,6 @@ function Polled:step()
       self.has_key = items[1].has_key
       self.net.expect("key", mill.json.decode(items[1].text))
    end
-   rests.note_echo(self, all)
    local news = self:take(page, items)
    self:repeat_status(page, news)
    if all[1] then seams.note(self, pass, page, all, news) end

@@ -20,20 +20,6 @@ local function rests_when_empty(s, may_rest)
    return true
 end
 
---- Some feeds begin each page with the last record of the previous one. A page that has only that
---- record counts as empty.
----@param s tidemill.PolledApi
----@param items tidemill.CursorItem[] matched, and not yet taken
-function M.note_echo(s, items)
-   local entry = not items[2] and items[1] and items[1].entry
-   s.met.is_echo = entry and entry.is_met and s:is_feed() and not s.pass.is_seeking
-end
-
----@param s tidemill.PolledApi
----@param page tidemill.PageAnswer
----@return integer
-local function count_records(s, page) return page.next and s.met.is_echo and 0 or #page.records end
-
 --- Count the empty and the small pages in a row.
 ---@param s tidemill.PolledApi
 ---@param count integer of a page's records
@@ -69,11 +55,11 @@ end
 --- new records for each request, and a feed always names a next page.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer
+---@param count integer of its records
 ---@param news integer
 ---@return boolean
-local function is_at_end(s, page, news)
+local function is_at_end(s, page, count, news)
    if page.has_more == false then return true end
-   local count = count_records(s, page)
    local order, is_small = s.api.order, count_page(s, count, news)
    local may_rest = not s.net.once and not s.pass.is_seeking and order ~= "falling"
    may_rest = may_rest and not page.has_more
@@ -82,21 +68,32 @@ local function is_at_end(s, page, news)
       and rests_after(s, page, is_small, news)
 end
 
+--- Whether a page is empty, but for the last record of the previous one (twins.lua).
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+---@param news integer
+---@return boolean
+local function lacks_records(s, items, news)
+   return not items[1] or s.met.has_echo == true and not items[2] and news == 0 and s:is_feed()
+end
+
 --- A feed names a next page after its last record. The `tip` is the last of those that was empty.
 ---@param s tidemill.PolledApi
 ---@param request tidemill.PageRequest?
 ---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[]
 ---@param news integer
 ---@return tidemill.PageRequest? request nil if the pass ends
-function M.choose(s, request, page, news)
-   local pass, api, is_empty = assert(s.pass), s.api, count_records(s, page) == 0
+function M.choose(s, request, page, items, news)
+   local is_empty = lacks_records(s, items, news)
+   local pass, api = assert(s.pass), s.api
    if news > 0 then api.tip = nil end
    if not request then return nil end
    if is_empty and api.tip and not pass.is_at_tip then
       pass.is_at_tip = true
       return api.tip
    end
-   if not is_at_end(s, page, news) then return request end
+   if not is_at_end(s, page, is_empty and 0 or #items, news) then return request end
    if is_empty then api.tip = request end
    return nil
 end

@@ -141,14 +141,15 @@ local function fields_of(text)
 end
 
 ---@param texts string[]
----@param key string?
+---@param key string|false|nil as for M.guess_order
 ---@return table<string, string[]> ranks of the ids and times in the records, by field
 local function rank_columns(texts, key)
    local columns = {}
    for _, text in ipairs(texts) do
       for name, json in pairs(fields_of(text)) do
          local value = json_text.plain(json)
-         if value and (name == key or M.is_id(name) or M.time(value)) then
+         local is_id = key ~= false and (name == key or M.is_id(name))
+         if value and (is_id or M.time(value)) then
             columns[name] = columns[name] or {}
             table.insert(columns[name], M.rank(value))
          end
@@ -159,7 +160,7 @@ end
 
 --- The order of a page, by the ids and times in its records that go only one way.
 ---@param texts string[]
----@param key string? a field that counts as an id
+---@param key string|false|nil a field that counts as an id; false if none does
 ---@return "rising"|"falling"|nil order nil if they disagree, or if it may be chance
 function M.guess_order(texts, key)
    local columns, orders = rank_columns(texts, key), {}

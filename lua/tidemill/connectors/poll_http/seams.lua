@@ -5,6 +5,7 @@
 --- So a pass keeps a *trail*: digests of its last records. Before it takes a page, it reads the
 --- previous one again. If neither has the trail, it searches for that from the first page.
 local answers = require "tidemill.connectors.poll_http.answers"
+local cursor = require "tidemill.connectors.lua.cursor"
 local digest = require "tidemill.connectors.lua.digest"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 
@@ -128,7 +129,7 @@ end
 ---@param pass tidemill.PagePass
 ---@return integer
 function M.size_of(pass)
-   return pass.trail and #pass.trail.marks + 3 * #(pass.request.page or "") or 0
+   return pass.trail and #pass.trail.marks + 4 * #(pass.request.page or "") or 0
 end
 
 -- --- the search ---
@@ -325,6 +326,32 @@ local function add_last_look(s, pass, page, items, previous)
    end
 end
 
+--- Whether the previous page is as it was. The trail says less, since records may have twins.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param previous tidemill.CursorItem[] the previous page, if it was read again
+---@return boolean
+local function is_unmoved(s, pass, previous)
+   if not (pass.previous and previous[1]) or may_grow_in_front(s) then return false end
+   return cursor.digest_page(previous) == pass.previous.digest
+end
+
+--- The records to take of a page on which the trail begins. Unless a search has led there, twins of
+--- its records may only look like it.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param places table<string, integer>
+---@param items tidemill.CursorItem[]
+---@param first integer where the trail begins
+---@return tidemill.CursorItem[]
+local function go_on_from(s, pass, places, items, first)
+   if pass.trail.request and s.api.has_twins and not may_grow_in_front(s) then return items end
+   if not pass.trail.request then first = skip_forgotten(s, places, items, first) end
+   local kept = without_forgotten(s, places, items, first)
+   if #kept < #items then s.cursor:match(kept, pass) end
+   return kept
+end
+
 --- Neither page has the trail.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -354,6 +381,7 @@ function M.check(s, pass, page, items)
    if trail.request and not pass.request.page then return without_forgotten(s, places, items, 1) end
    local is_checked = may_hide(s, pass, page, items)
    local previous = is_checked and s:look(assert(trail.request)) or NONE
+   if is_unmoved(s, pass, previous) then return items end
    local first = find_trail_again(trail, places, previous)
    if first then
       previous = without_forgotten(s, places, previous, first)
@@ -363,12 +391,8 @@ function M.check(s, pass, page, items)
       return without_forgotten(s, places, items, 1), hidden
    end
    first = find_trail(places, items)
-   if first then
-      if not trail.request then first = skip_forgotten(s, places, items, first) end
-      items = without_forgotten(s, places, items, first)
-      s.cursor:match(items, pass)
-   end
-   if first or not is_checked or miss_trail(s, pass, previous == NONE) then return items end
+   if first then return go_on_from(s, pass, places, items, first) end
+   if not is_checked or miss_trail(s, pass, previous == NONE) then return items end
    return nil
 end
 

@@ -1,0 +1,57 @@
+-- Goal: each record comes once, also if others have the same text. Method: a seeded feed or list
+-- of switches without times. TWIN_SEEDS=1-1000 chooses the seeds.
+local mock_api = require "tests.connectors.poll_http.mock_api"
+local simulation = require "tests.connectors.poll_http.simulation"
+
+--- @param echoes a page begins with the last record of the previous one
+local function api_of(rows, size, key, echoes, ends)
+   local options = { key = key, records = "r", next = "n", parameter = "p" }
+   return simulation.played_api(options, function(path)
+      local at = math.max(tonumber(path:match("p=t(%d+)") or 0) - (echoes and 1 or 0), 0)
+      local last = math.min(at + size, #rows)
+      return ('{"r":[%s],"n":%s}'):format(table.concat(rows, ",", at + 1, last),
+         ends and last == #rows and "null" or '"t' .. last .. '"')
+   end)
+end
+
+--- @return what is wrong, and the run
+local function run_feed(seed)
+   local roll, rows, counts = mock_api.dice(seed), {}, {}
+   local size, ids, is_in_turn = ({ 2, 10, 100 })[roll(3)], ({ 3, 60, 400 })[roll(3)], roll(2) == 1
+   local name = ({ "id", "id", "door" })[roll(3)]
+   local function add(count)
+      for n = #rows + 1, #rows + count do
+         local id = is_in_turn and n % ids or roll(ids)
+         counts[id] = (counts[id] or 0) + 1
+         rows[n] = ('{"%s":%d,"state":%d}'):format(name, id, counts[id] % 2)
+      end
+   end
+   local key = name == "id" and roll(2) == 1 and name or nil
+   local api = api_of(rows, size, key, name == "id" and seed % 3 == 0, seed % 4 == 0)
+   local run, kills = simulation.new(api), roll(2) == 1
+   add(roll(size * 30))
+   for round = 1, 10 do
+      run:live(run.api.now + 20000, kills and roll(80) or nil)
+      add(round == 6 and size * 23 or roll(4) - 1)
+      run.api:pass(5000)
+   end
+   run:live(run.api.now + 100000)
+   if table.concat(rows) == table.concat(run.records) then return nil, run end
+   return ("seed %d: %d of %d, pages of %d, %d %ss, key %s"):format(seed, #run.records, #rows, size,
+      ids, name, key), run
+end
+
+it("each record comes once, in its order", function()
+   simulation.check_seeds(os.getenv("TWIN_SEEDS") or "1-20 36 48 78", function(seed)
+      local ok, wrong, run = pcall(run_feed, seed)
+      return not ok and ("seed %d: %s"):format(seed, wrong) or wrong, run
+   end)
+end)
+
+it("says that it cannot tell them apart if the newest come first", function()
+   local list = { is_reversed = true }
+   for n = 1, 30 do list[n] = ('{"time":%d}'):format(1.7e9 + n - n % 2) end
+   local run = simulation.run_of_list({}, list, 10)
+   run:once()
+   assert.matches("ascending order", run.warnings.equal_records)
+end)
