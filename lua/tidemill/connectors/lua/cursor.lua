@@ -279,12 +279,13 @@ end
 ---@return boolean
 function Cursor:has_text(item) return self.by.version[item.version] ~= nil end
 
---- A digest of the records of a page.
+--- A digest of the first records of a page.
 ---@param items tidemill.CursorItem[] matched
+---@param count integer
 ---@return string
-function M.digest_page(items)
+function M.digest_page(items, count)
    local versions = {}
-   for i, item in ipairs(items) do versions[i] = item.version end
+   for i = 1, math.min(count, #items) do versions[i] = items[i].version end
    return digest.of(table.concat(versions))
 end
 

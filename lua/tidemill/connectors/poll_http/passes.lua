@@ -21,7 +21,7 @@ local M = {}
 ---@class tidemill.PagePass: tidemill.CursorPass
 ---@field request tidemill.PageRequest the next one
 ---@field request_ms number? when the previous page named that request
----@field previous { request: table, digest: string, last: string }? the last page with records
+---@field previous table? the last page with records: its request, count, last and digest
 ---@field began_ms number
 ---@field is_whole boolean it began at the floor
 ---@field is_thorough boolean? it begins at the floor, and takes no short page for the last
@@ -31,6 +31,7 @@ local M = {}
 ---@field is_confirmed boolean? it reads the data of the position (reunion.lua)
 ---@field is_heard boolean? a hearing has decided that (hearing.lua)
 ---@field head tidemill.Witness[]? of its first pages, if the newest come first (reunion.lua)
+---@field is_rereading boolean? it has gone back to records that it has met, and has met no new one
 ---@field is_linked boolean? it has followed a link or a token
 ---@field trail tidemill.Trail? (seams.lua)
 ---@field has_lost_trail boolean?
@@ -238,6 +239,7 @@ function Polled:go_back()
    if way == by_page and by_page.seek(self, pass) then
       self.net.warn("expired_pages", EXPIRED)
       c:finish()
+      pass.previous = nil
       return true
    end
    if pass.pages == 0 or c.ceiling and not is_rising and way == by_page then return false end
@@ -245,6 +247,7 @@ function Polled:go_back()
    local last = pass.last
    way.begin(self, pass)
    pass.tie, pass.trail, pass.last = nil, nil, c.ceiling and last or nil
+   pass.previous, pass.is_rereading = nil, not is_rising
    return true
 end
 
@@ -266,7 +269,7 @@ end
 --- Go on at a page that the pass may have read before.
 ---@param request tidemill.PageRequest
 function Polled:jump(request)
-   self.pass.request, self.met.landmark = request, nil
+   self.pass.request, self.pass.is_rereading, self.met.landmark = request, true, nil
 end
 
 --- Notice pages that lead in a circle. One page is remembered, for twice as long each time.
@@ -372,6 +375,27 @@ function Polled:fetch()
    if self:accepts(page, items) then return page, items end
 end
 
+--- Remember a page, so that the next one can be compared with it.
+---@package
+---@param items tidemill.CursorItem[]
+function Polled:note_previous(items)
+   local pass, last = assert(self.pass), items[#items]
+   if not last then
+      self.api.has_empty_end = self.api.has_empty_end or self.api.given > 0
+      return
+   end
+   pass.previous = { request = pass.request, count = #items, last = last.version,
+      digest = cursor.digest_page(items, #items) }
+end
+
+--- Whether the previous page, read again, has the records that it had. More may follow them.
+---@param items tidemill.CursorItem[] matched
+---@return boolean
+function Polled:is_as_before(items)
+   local previous = self.pass.previous
+   return previous ~= nil and cursor.digest_page(items, previous.count) == previous.digest
+end
+
 --- Go on after a page whose records were taken.
 ---@package
 ---@param page tidemill.PageAnswer
@@ -381,11 +405,8 @@ function Polled:advance(page, items, news)
    local pass = assert(self.pass)
    pass.pages, pass.news, self.has_advanced = pass.pages + 1, (pass.news or 0) + news, true
    local request = self:way().next(self, pass, page, items)
-   if not items[1] and self.api.given > 0 then self.api.has_empty_end = true end
-   if items[1] then
-      pass.previous = { request = pass.request, digest = cursor.digest_page(items),
-         last = items[#items].version }
-   end
+   if news > 0 then pass.is_rereading = nil end
+   self:note_previous(items)
    self:check_circle(request)
    request = rests.choose(self, request, page, items, news)
    if request then

@@ -5,7 +5,6 @@
 --- So a pass keeps a *trail*: digests of its last records. Before it takes a page, it reads the
 --- previous one again. If neither has the trail, it searches for that from the first page.
 local answers = require "tidemill.connectors.poll_http.answers"
-local cursor = require "tidemill.connectors.lua.cursor"
 local digest = require "tidemill.connectors.lua.digest"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 
@@ -150,6 +149,7 @@ function M.search(s, pass)
    trail.resume, trail.request, trail.small = trail.resume or pass.request, nil, 0
    trail.searches = trail.searches + 1
    if trail.searches > SEARCHES_MAX then return give_up(s, pass) end
+   if s.api.has_twins then doubt(s, "the pages have shifted, and records have the same text") end
    s:jump { value = pass.sent }
    s.net.notice(SEARCH)
 end
@@ -332,8 +332,8 @@ end
 ---@param previous tidemill.CursorItem[] the previous page, if it was read again
 ---@return boolean
 local function is_unmoved(s, pass, previous)
-   if not (pass.previous and previous[1]) or may_grow_in_front(s) then return false end
-   return cursor.digest_page(previous) == pass.previous.digest
+   return not may_grow_in_front(s) and s:is_as_before(previous)
+      and (s:is_feed() or #previous == pass.previous.count)
 end
 
 --- The records to take of a page on which the trail begins. Unless a search has led there, twins of

@@ -1,6 +1,5 @@
---- Tells *twins* apart, which are records with the same text, in a list with the oldest first. One
---- that follows all known records is new. A *feed*, which always names a next page and grows only
---- at its end, is read in this way from the start; another list once it has shown twins.
+--- Tells apart *twins*, which are records with the same text. If the oldest come first, one that
+--- follows all known records is new, unless a shift of the pages has brought it there.
 local cursor = require "tidemill.connectors.lua.cursor"
 local json_text = require "tidemill.connectors.lua.json_text"
 
@@ -19,27 +18,6 @@ end
 
 -- --- records without a name of their own ---
 
---- Whether a page begins with the last of some entries, in their order.
----@param items tidemill.CursorItem[]
----@param entries tidemill.CursorEntry[]
----@param count integer
----@return boolean
-local function begins_with_last(items, entries, count)
-   for i = 1, count do
-      if items[i].version ~= entries[#entries - count + i].version then return false end
-   end
-   return true
-end
-
---- Whether the previous page has changed since the pass read it.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@return boolean
-local function has_shifted(s, pass)
-   local items = pass.previous and s:look(pass.previous.request)
-   return items ~= nil and cursor.digest_page(items) ~= pass.previous.digest
-end
-
 --- Some APIs begin each page with the last record of the previous one, and have no empty page.
 --- Without an id, such a record is more likely a twin.
 ---@param s tidemill.PolledApi
@@ -56,48 +34,24 @@ local function is_echo(s, pass, first)
    return is_same
 end
 
---- How many records a shift has moved on from the previous page.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param items tidemill.CursorItem[]
----@param behind tidemill.CursorEntry[] sorted
----@return integer
-local function count_shifted(s, pass, items, behind)
-   local count = s.api.has_empty_end and s:is_feed() and 0 or math.min(#items, #behind)
-   while count > 0 and not begins_with_last(items, behind, count) do count = count - 1 end
-   return count > 0 and has_shifted(s, pass) and count or 0
-end
-
---- The entries that a pass has left behind, and the others by their versions, the next one last.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@return tidemill.CursorEntry[] behind
----@return table<string, tidemill.CursorEntry[]> ahead
-local function split_entries(s, pass)
-   local behind, ahead = {}, {}
-   for _, entry in ipairs(s.cursor:sorted()) do
-      if is_ahead(pass, entry) then
-         ahead[entry.version] = ahead[entry.version] or {}
-         table.insert(ahead[entry.version], 1, entry)
-      else
-         behind[#behind + 1] = entry
-      end
-   end
-   return behind, ahead
-end
-
 --- Give each record of a page the next entry with its text, if the pass has yet to come to one.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[] matched
 local function align(s, pass, items)
-   local behind, ahead = split_entries(s, pass)
-   local shifted = items[1].is_echo and 0 or count_shifted(s, pass, items, behind)
-   for i, item in ipairs(items) do
+   local entries, ahead, last = s.cursor:sorted(), {}, nil
+   for i = #entries, 1, -1 do
+      local entry = entries[i]
+      if is_ahead(pass, entry) then
+         ahead[entry.version] = ahead[entry.version] or {}
+         table.insert(ahead[entry.version], entry)
+      else
+         last = last or entry
+      end
+   end
+   for _, item in ipairs(items) do
       if item.is_echo then
-         item.entry = behind[#behind]
-      elseif i <= shifted then
-         item.entry = behind[#behind - shifted + i]
+         item.entry = last
       elseif not item.entry or item.entry.version == item.version then
          item.entry = table.remove(ahead[item.version] or NONE)
       end
@@ -168,8 +122,7 @@ end
 
 -- --- a page ---
 
---- Note whether a new record has the text of another one. If the newest come first, its place does
---- not tell it from that.
+--- Note whether the list has twins. If the newest come first, their places do not tell them apart.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] matched
 local function look_for_twins(s, items)
@@ -185,16 +138,20 @@ local function look_for_twins(s, items)
    end
 end
 
---- Records that the pass has met are twins too, unless a shift has brought them to this page.
+--- Whether a page begins with a record that the pass has left behind, because the pages have
+--- shifted. Else it is a twin. The first page of a pass leaves only a guess; if that takes a twin
+--- for a known record, the next pass from the floor finds it.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param first tidemill.CursorItem of the page
 ---@return boolean
-local function needs_alignment(s, pass, first)
-   if s.api.has_twins or s:is_feed() or first.is_echo then return true end
-   local is_met = first.entry and first.entry.is_met and first.entry.version == first.version
-   s.api.has_twins = is_met and pass.previous and not has_shifted(s, pass) or nil
-   return s.api.has_twins == true
+local function is_shifted(s, pass, first)
+   if first.is_echo or not first.entry or is_ahead(pass, first.entry) then return false end
+   if not pass.previous then
+      return not s.api.has_twins and (s.api.is_by_time or not s:is_feed())
+   end
+   local previous = s:look(pass.previous.request)
+   return not (previous and s:is_as_before(previous))
 end
 
 --- Correct the match of a page by the places of its records.
@@ -205,7 +162,7 @@ end
 function M.review(s, pass, page, items)
    local api, first = s.api, items[1]
    s.met.has_echo = false
-   if s.o.cursor or pass.is_seeking or not first then return end
+   if s.o.cursor or pass.is_seeking or pass.is_rereading or not first then return end
    local has_names = first.id and not api.has_shared_ids
    if not has_names then look_for_twins(s, items) end
    if api.order == "falling" then return end
@@ -215,7 +172,7 @@ function M.review(s, pass, page, items)
       return
    end
    first.is_echo = s.met.has_echo
-   if needs_alignment(s, pass, first) then align(s, pass, items) end
+   if not is_shifted(s, pass, first) then align(s, pass, items) end
 end
 
 return M
