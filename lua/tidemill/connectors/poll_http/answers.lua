@@ -255,6 +255,11 @@ function M.find(o, net, request)
    return page
 end
 
+--- An empty page that names a request as its next one.
+---@param request tidemill.PageRequest
+---@return tidemill.PageAnswer
+function M.leading_to(request) return { records = {}, is_one_object = false, next = request } end
+
 --- Whether a failure is an answer of the server. Else the connection has failed.
 ---@param failure string
 ---@return boolean

@@ -34,11 +34,11 @@ local function has_edit_in_place(s, items)
    for i = first, last, step do
       local item = items[i]
       local rank = scale.rank(item.changed_at or "")
-      is_found = is_found or rank and may_be_edit(s, item) and rank > earliest
+      if rank and may_be_edit(s, item) and rank > earliest then is_found = true end
       if rank and item.entry and rank < earliest then earliest = rank end
       ranks[#ranks + 1] = rank
    end
-   return is_found and math.min(scale.count_steps(ranks)) > 0 or false
+   return is_found and math.min(scale.count_steps(ranks)) > 0
 end
 
 --- The remembered records that the pass had not met when it first asked, numbered from the oldest.

@@ -90,7 +90,7 @@ local function order_of(s, page)
    return scale.guess_order(page.records, not s.api.has_shared_ids and s.o.key)
 end
 
---- A few ids have fallen, but they turn out to name something else than the records.
+--- A few ids have fallen, but they turn out to name something other than the records.
 ---@param s tidemill.PolledApi
 ---@return boolean has_turned
 local function turn_back(s)

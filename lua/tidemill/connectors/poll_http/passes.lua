@@ -428,7 +428,7 @@ function Polled:step()
    local pass = assert(self.pass)
    local items, hidden = seams.check(self, pass, page, all)
    if not items then return end
-   if hidden and hidden[1] then self:take({ records = {}, next = pass.request }, hidden) end
+   if hidden and hidden[1] then self:take(answers.leading_to(pass.request), hidden) end
    if self.o.key and items[1] and not self.has_key then
       self.has_key = items[1].has_key
       self.net.expect("key", mill.json.decode(items[1].text))

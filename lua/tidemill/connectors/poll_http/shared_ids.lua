@@ -1,5 +1,6 @@
 --- Finds out whether records on different pages share an id, as those of one device may. Such a
 --- record looks like a changed one. It is another record if the list still has the old text.
+local answers = require "tidemill.connectors.poll_http.answers"
 local cursor = require "tidemill.connectors.lua.cursor"
 local digest = require "tidemill.connectors.lua.digest"
 
@@ -50,7 +51,7 @@ end
 local function page_before(s, old)
    local function is_below(entry) return entry.rank < old.rank end
    local mark = s.api.order ~= "falling" and s.cursor:find(s.api.largest, is_below)
-   return { records = {}, next = { page = mark and mark.place or nil } }
+   return answers.leading_to { page = mark and mark.place or nil }
 end
 
 --- Look for the text of an entry on the pages after one.
