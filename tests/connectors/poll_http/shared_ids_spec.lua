@@ -40,3 +40,36 @@ end
 it("each record comes once", function()
    simulation.check_seeds(os.getenv("SHARED_SEEDS") or "1-40", run_log)
 end)
+
+--- A list of 60 records, of which 20 are edited and go to the newest end.
+--- @param ms between two edits
+local function edit_often(is_reversed, ms)
+   local list = { is_reversed = is_reversed }
+   for n = 1, 60 do list[n] = ('{"id":%d,"edits":0}'):format(n) end
+   local run = simulation.run_of_list({ key = "id" }, list, 10)
+   for round = 1, 20 do
+      run:live(run.api.now + ms)
+      local text = table.remove(list, 1):gsub('"edits":0', '"edits":' .. round)
+      list[60] = text
+   end
+   run:live(run.api.now + ms)
+   return list, run
+end
+
+for _, is_reversed in ipairs { false, true } do
+   local order = is_reversed and "newest first" or "oldest first"
+
+   it("an id that is shared after many edits is found, " .. order, function()
+      local list, run = edit_often(is_reversed, 400000)
+      list[61] = '{"id":35,"other":true}'
+      run:live(run.api.now + 20000)
+      assert.matches("other", table.concat(run.records))
+      assert.same({}, run.warnings)
+   end)
+
+   it("says so if too many records move to look for each, " .. order, function()
+      local _, run = edit_often(is_reversed, 20000)
+      assert.matches("set key", run.warnings.edited_records)
+      assert.equal(60, #run.records)
+   end)
+end

@@ -48,10 +48,74 @@ it("each record comes once, in its order", function()
    end)
 end)
 
-it("says that it cannot tell them apart if the newest come first", function()
+local function sorted(texts)
+   local copy = { unpack(texts) }
+   table.sort(copy)
+   return table.concat(copy)
+end
+
+--- A list with the newest first. It may say that it cannot tell, if it is too long to remember.
+--- @return what is wrong, and the run
+local function run_list(seed)
+   local roll, list, time = mock_api.dice(seed), { is_reversed = true }, 1.7e9
+   local size, doors, has_times = 10 * roll(3), ({ 3, 60, 400, 1e6 })[roll(4)], roll(3) == 1
+   local function add(count, copies)
+      for n = #list + 1, #list + count do
+         time = time + roll(3) - 1
+         list[n] = copies and roll(4) == 1 and list[has_times and n - 1 or roll(n - 1)]
+            or ('{"door":"d%x"%s}'):format(roll(doors), has_times and ',"time":' .. time or "")
+      end
+   end
+   local run, kills = simulation.run_of_list({}, list, size), roll(2) == 1
+   add(({ 25, 30, 120, 700, 2500 })[roll(5)])
+   local is_long = #list > 2000 and not has_times
+   for round = 1, 10 do
+      run:live(run.api.now + 20000, kills and round > 1 and roll(80) or nil)
+      add(round == 6 and size * 3 or roll(4) - 1, true)
+      run.api:pass(5000)
+   end
+   run:live(run.api.now + 2000000)
+   if sorted(list) == sorted(run.records) or is_long and run.warnings.equal_records then
+      return nil, run
+   end
+   return ("seed %d: %d of %d, pages of %d, %d doors, times %s, says %s"):format(seed, #run.records,
+      #list, size, doors, has_times, next(run.warnings)), run
+end
+
+it("each record comes once if the newest come first", function()
+   simulation.check_seeds(os.getenv("TWIN_SEEDS") or "1-20", function(seed)
+      local ok, wrong, run = pcall(run_list, seed)
+      return not ok and ("seed %d: %s"):format(seed, wrong) or wrong, run
+   end)
+end)
+
+local function doors(count)
    local list = { is_reversed = true }
-   for n = 1, 30 do list[n] = ('{"time":%d}'):format(1.7e9 + n - n % 2) end
-   local run = simulation.run_of_list({}, list, 10)
+   for n = 1, count do list[n] = ('{"door":"d%d"}'):format(n) end
+   return list, simulation.run_of_list({}, list, 10)
+end
+
+it("a copy of any record comes at the next poll", function()
+   for n = 1, 60 do
+      local list, run = doors(30)
+      run:once()
+      if n > 30 then list[31] = '{"door":"side"}' end -- it shows the order
+      run:live(run.api.now + 100000)
+      list[#list + 1] = list[(n - 1) % 30 + 1]
+      run:live(run.api.now + 1)
+      assert.equal(list[#list], run.records[#list])
+      assert.equal(#list, #run.records)
+   end
+end)
+
+it("says that it cannot tell them apart if it has forgotten older records", function()
+   local list, run = doors(2500)
    run:once()
+   list[2501] = '{"door":"side"}'
+   run:live(run.api.now + 100000)
+   assert.is_nil(run.warnings.equal_records)
+   list[2502] = list[2501 - 15]
+   list[2503] = list[2501]
+   run:live(run.api.now + 100000)
    assert.matches("ascending order", run.warnings.equal_records)
 end)

@@ -29,6 +29,8 @@ local M = {}
 ---@field may_be_twin boolean? an equal record on an earlier page may be another record
 ---@field keeps_earlier boolean? the earlier versions of the record may stay listed
 ---@field is_echo boolean? it was the last of the previous page, and is not taken again
+---@field is_twin boolean? it is new, although a remembered record has its text
+---@field has_risen boolean? it may be nearer to the newest end than its entry was
 ---@field is_hidden boolean? it had slipped between two pages
 ---@field digest string? of the id
 ---@field version string? a digest
@@ -75,7 +77,7 @@ local RESTLESS_CHANGES, LOOKS_MAX = 3, 8
 local RESTLESS_CHANGES_IN_FEED = 6 -- there, a busy record looks the same, and its versions count
 local KEPT_TEXT_BYTES_MAX = 2048
 local SUPERSEDED = ("="):rep(digest.SIZE) -- in the place of the digest of an id
-local NONE, LOWEST = {}, { rank = "" }
+local NONE, LOWEST = {}, { rank = "", number = 0 }
 
 -- --- entries ---
 
@@ -250,15 +252,23 @@ function Cursor:match_ids(items, taken)
    end
 end
 
+--- Whether a pass has met an entry, or began after it.
+---@param entry tidemill.CursorEntry
+---@param pass tidemill.CursorPass
+---@return boolean
+function M.is_behind(entry, pass)
+   return entry.is_met or pass.from ~= nil and entry.rank <= pass.from
+end
+
 --- Find what is known of the records of a page: it sets their `entry` or `earlier`.
 ---@param items tidemill.CursorItem[]
 ---@param pass tidemill.CursorPass?
 function Cursor:match(items, pass)
    pass = pass or NONE
-   local from, near = pass.from, pass.near or ""
+   local near = pass.near or ""
    local taken, reached, reached_ahead = {}, {}, {}
    local item, may_be_shifted = items[1], self:identify(items) and #items > 1
-   local function is_behind(entry) return entry.is_met or from ~= nil and entry.rank <= from end
+   local function is_behind(entry) return M.is_behind(entry, pass) end
    local function is_same(entry)
       if entry.version ~= item.version then return false end
       return not (item.may_be_twin and is_behind(entry)) or may_be_shifted and entry.rank > near
@@ -278,6 +288,20 @@ end
 ---@param item tidemill.CursorItem matched
 ---@return boolean
 function Cursor:has_text(item) return self.by.version[item.version] ~= nil end
+
+--- The highest entry with the text of an item.
+---@param item tidemill.CursorItem matched
+---@param is_met boolean whether the pass must have met it, or must not
+---@param taken table<tidemill.CursorEntry, true> those to leave out
+---@return tidemill.CursorEntry?
+function Cursor:find_text(item, is_met, taken)
+   local found
+   for _, entry in ipairs(self.by.version[item.version] or NONE) do
+      local fits = entry.version == item.version and (entry.is_met or false) == is_met
+      if fits and not taken[entry] and M.is_lower(found or LOWEST, entry) then found = entry end
+   end
+   return found
+end
 
 --- A digest of the first records of a page.
 ---@param items tidemill.CursorItem[] matched

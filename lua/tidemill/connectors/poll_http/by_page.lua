@@ -7,6 +7,7 @@ local cursor = require "tidemill.connectors.lua.cursor"
 local edits = require "tidemill.connectors.poll_http.edits"
 local identity = require "tidemill.connectors.poll_http.identity"
 local order = require "tidemill.connectors.poll_http.order"
+local places = require "tidemill.connectors.poll_http.places"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 local twins = require "tidemill.connectors.poll_http.twins"
 
@@ -70,7 +71,7 @@ M.items = identity.items
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[] matched
----@return "take"|"anew" verdict as from order.check
+---@return "take"|"anew" verdict "anew" if the pass must begin again
 function M.check(s, pass, page, items)
    local verdict = order.check(s, pass, page, items)
    if verdict == "take" then twins.review(s, pass, page, items) end
@@ -115,17 +116,16 @@ end
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[] of that page
----@return integer? count nil if there is none within as many records as a position remembers
+---@return integer? count nil if no known record follows nearby
 local function count_to_known(s, page, items)
    local count, on_page = 0, {}
    for _, item in ipairs(items) do on_page[item.entry or item] = true end
-   for later in s:look_ahead(page) do
+   for later in s:look_ahead(page, cursor.ENTRIES_BETWEEN_PASSES) do
       for _, item in ipairs(later) do
          local entry = item.entry
          if entry and not (entry.is_met or on_page[entry]) then return count end
          count = count + 1
       end
-      if count >= cursor.ENTRIES_BETWEEN_PASSES then break end
    end
    return nil
 end
@@ -175,23 +175,34 @@ local function pass_over_changes(s, pass, items)
    if s.api.order == "falling" and has_anchor(s, items, false) then pass.is_past_anchor = true end
 end
 
+--- Decide whether a pass from the head ends with a page.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[]
+---@return boolean is_at_anchor
+local function check_end(s, pass, page, items)
+   local c, last = s.cursor, items[#items]
+   if not last or twins.may_precede_known(s, pass, items) then return false end
+   local reads_all = not (s.api.is_sure or c.floor) and #c.entries <= ANCHORS
+   local is_at_anchor = has_anchor(s, items, reads_all) or is_past_known(s, pass, page, items)
+   pass.ends_with_new = reads_all and not (last.entry or last.is_twin)
+   pass.is_over = is_at_anchor or not pass.is_thorough and last.entry and not last.entry.is_met
+   return is_at_anchor
+end
+
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[]
 ---@param page tidemill.PageAnswer
 ---@return fun(i: integer): boolean
 local function rank_from_head(s, pass, items, page)
-   local c, last_known, last = s.cursor, 0, items[#items]
-   local reads_all = not (s.api.is_sure or c.floor) and #c.entries <= ANCHORS
+   local c, last_known = s.cursor, 0
    for i, item in ipairs(items) do
       item.rank = ("%012d%09d"):format(pass.number, INDEX_MAX - pass.index - i)
       if item.entry then last_known = i end
    end
-   local is_at_anchor = has_anchor(s, items, reads_all) or is_past_known(s, pass, page, items)
-   if last then
-      pass.ends_with_new = reads_all and not last.entry
-      pass.is_over = is_at_anchor or not pass.is_thorough and last.entry and not last.entry.is_met
-   end
+   local is_at_anchor = check_end(s, pass, page, items)
    if pass.is_sweep then pass.is_over = false end
    pass.index = pass.index + #items
    return function(i) return is_at_anchor and c.floor ~= nil and i > last_known end
@@ -255,8 +266,8 @@ end
 ---@param items tidemill.CursorItem[]
 local function note_nameless_behind(met, items)
    for _, item in ipairs(items) do
-      met.has_known = met.has_known or item.entry ~= nil
-      if met.has_known and not (item.id or item.entry or item.is_plain) then
+      met.has_known = met.has_known or item.entry ~= nil and not item.has_risen
+      if met.has_known and not (item.id or item.entry or item.is_plain or item.is_twin) then
          met.has_nameless_inside = true
       end
    end
@@ -424,9 +435,8 @@ local function check_shift(s, pass, have_left)
    if not (s.cursor.floor and api.has_end) then return end
    local is_lost = not pass.has_met_known and (have_left or api.order == "falling")
    if is_lost or has_overshot then
-      s.net.warn("shifted_pages", ("%s, so records may be missed or come twice; page by a cursor")
-         :format(is_lost and "none of the last records is where it was"
-            or "the pages have shifted far"))
+      s.net.warn("shifted_pages", places.advise(is_lost
+         and "none of the last records is where it was" or "the pages have shifted far"))
    end
 end
 

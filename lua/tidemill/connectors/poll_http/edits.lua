@@ -96,9 +96,9 @@ end
 ---@param items tidemill.CursorItem[]?
 ---@return boolean
 local function has_move_to_head(s, page, items)
-   local next_items, lowest, count = s:look_ahead(page), math.huge, 0
+   local next_items, lowest = s:look_ahead(page, cursor.ENTRIES_BETWEEN_PASSES), math.huge
    local is_open, may_look, seen = false, not s.met.has_looked_for_move, {}
-   while items and count < cursor.ENTRIES_BETWEEN_PASSES do
+   while items do
       for _, item in ipairs(items) do
          local place = old_place_of(s, item)
          if place and not seen[place] then -- a later page may have shifted
@@ -108,7 +108,7 @@ local function has_move_to_head(s, page, items)
          end
       end
       if not (is_open and may_look) then break end
-      count, items, s.met.has_looked_for_move = count + #items, next_items(), true
+      items, s.met.has_looked_for_move = next_items(), true
    end
    return false
 end

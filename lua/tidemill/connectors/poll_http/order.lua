@@ -56,6 +56,42 @@ local function look(s, request)
    return page --[[@as tidemill.PageAnswer]], items
 end
 
+--- Iterate over the records of the first pages, a page at a time.
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer the head
+---@param items tidemill.CursorItem[] its records
+---@return fun(): tidemill.CursorItem[]?, integer?
+local function first_pages(s, page, items)
+   local number = 0
+   return function()
+      number = number + 1
+      if number == 1 then return items, number end
+      local request = page.next or s:goes_by_id() and items[1] and { value = items[#items].place }
+      if not request or s.api.order == "rising" or number > HEAD_PAGES_MAX then return nil end
+      page, items = look(s, request)
+      return items, number
+   end
+end
+
+--- Whether all records that were first are now further down, side by side. A single one of them may
+--- be a twin (twins.lua).
+---@param s tidemill.PolledApi
+---@param page tidemill.PageAnswer the head
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function is_head_further_down(s, page, items)
+   local head, listed = {}, ""
+   for i, known in ipairs(s.api.head) do head[i] = known[2] end
+   for later in first_pages(s, page, items) do
+      local versions = {}
+      for i, item in ipairs(later) do versions[i] = item.version end
+      listed = listed .. table.concat(versions)
+      local at = listed:find(table.concat(head), 1, true)
+      if at then return at > 1 end
+   end
+   return false
+end
+
 --- Whether new records now precede those that were first.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer the head
@@ -63,12 +99,11 @@ end
 ---@return boolean
 local function has_grown_in_front(s, page, items)
    if not s.api.head then return false end
-   for number = 1, HEAD_PAGES_MAX do
-      local shift = find_shift(s.api.head, items, not s:is_feed())
-      if shift then return number > 1 or shift > 0 end
-      local request = page.next or s:goes_by_id() and items[1] and { value = items[#items].place }
-      if not request or s.api.order == "rising" then break end
-      page, items = look(s, request)
+   local may_have_twins = (s.api.has_shared_ids or not items[1].id) and not s.o.cursor
+   for later, number in first_pages(s, page, items) do
+      local shift = find_shift(s.api.head, later, not s:is_feed())
+      if shift and (number > 1 or shift > 0) then return true end
+      if shift then return may_have_twins and is_head_further_down(s, page, items) end
    end
    return false
 end
@@ -162,7 +197,7 @@ end
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
----@return "take"|"anew" verdict "anew" if the order has turned, and the pass must begin again
+---@return "take"|"anew" verdict "anew" if the order has turned
 function M.check(s, pass, page, items)
    look_for_time(s, page)
    if s.api.order == "falling" then return turn_back(s) and "anew" or "take" end

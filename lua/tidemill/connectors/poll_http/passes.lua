@@ -17,11 +17,15 @@ local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
 
+---@alias tidemill.PageNote { request: table, count: integer, last: string, digest: string }
+
 --- It is stored, so that a pass goes on after a failure. The ways of paging add their own fields.
 ---@class tidemill.PagePass: tidemill.CursorPass
 ---@field request tidemill.PageRequest the next one
 ---@field request_ms number? when the previous page named that request
----@field previous table? the last page with records: its request, count, last and digest
+---@field previous tidemill.PageNote? the last page with records
+---@field opening tidemill.PageNote? the first page of the list, if the pass began there
+---@field is_among_known boolean? most of the last page was known from an earlier pass
 ---@field began_ms number
 ---@field is_whole boolean it began at the floor
 ---@field is_thorough boolean? it begins at the floor, and takes no short page for the last
@@ -51,6 +55,7 @@ local M = {}
 ---@field met table notes on this pass that need not be stored
 ---@field gone table<tidemill.CursorEntry, true> entries whose records have left their page
 ---@field doubted_edits table<tidemill.CursorEntry, string> the versions that were warned of
+---@field cleared table<tidemill.CursorEntry, string> the versions that are no other records
 ---@field is_adopting boolean? the entries are from release 0.4.0
 ---@field has_key boolean? a record has had the field `key`
 ---@field is_heard boolean? in this poll
@@ -87,6 +92,7 @@ function M.open(o, net, stored)
    local s = setmetatable({
       o = o, net = net, met = {}, new = {}, new_bytes = 0,
       gone = setmetatable({}, WEAK_KEYS), doubted_edits = setmetatable({}, WEAK_KEYS),
+      cleared = setmetatable({}, WEAK_KEYS),
    }, Polled)
    positions.restore(s, stored)
    return s
@@ -149,15 +155,17 @@ end
 
 --- Iterate over the records of the pages after the one that the pass is at, a page at a time.
 ---@param page tidemill.PageAnswer
+---@param count integer it ends after that many records
 ---@return fun(): tidemill.CursorItem[]?
-function Polled:look_ahead(page)
+function Polled:look_ahead(page, count)
    local request = self.pass.request ---@type tidemill.PageRequest?
    return function()
-      request = request and self:request_after(page, request)
+      request = count > 0 and request and self:request_after(page, request) or nil
       if not request then return nil end
       local items, answer = self:look(request)
       if not (items and items[1]) then return nil end
       page = answer --[[@as tidemill.PageAnswer]]
+      count = count - #items
       return items
    end
 end
@@ -368,7 +376,7 @@ function Polled:fetch()
    end)
    if warning then net.warn("restless_fields", warning) end
    if versions then seams.replace_versions(self, pass, versions) end
-   if shared_ids.find(self, pass, page, items) then return nil end
+   if shared_ids.find(self, page, items) then return nil end
    self.needs_hearing = reunion.see(self, pass, items)
    if self.needs_hearing then return nil end
    self.api.largest = math.max(self.api.largest, #items)
@@ -386,14 +394,7 @@ function Polled:note_previous(items)
    end
    pass.previous = { request = pass.request, count = #items, last = last.version,
       digest = cursor.digest_page(items, #items) }
-end
-
---- Whether the previous page, read again, has the records that it had. More may follow them.
----@param items tidemill.CursorItem[] matched
----@return boolean
-function Polled:is_as_before(items)
-   local previous = self.pass.previous
-   return previous ~= nil and cursor.digest_page(items, previous.count) == previous.digest
+   if not next(pass.request) then pass.opening = pass.opening or pass.previous end
 end
 
 --- Go on after a page whose records were taken.

@@ -4,8 +4,10 @@
 ---
 --- So a pass keeps a *trail*: digests of its last records. Before it takes a page, it reads the
 --- previous one again. If neither has the trail, it searches for that from the first page.
+local advise = require("tidemill.connectors.poll_http.places").advise
 local answers = require "tidemill.connectors.poll_http.answers"
 local digest = require "tidemill.connectors.lua.digest"
+local is_as_noted = require("tidemill.connectors.poll_http.places").is_as_noted
 local reunion = require "tidemill.connectors.poll_http.reunion"
 
 local M = {}
@@ -79,9 +81,7 @@ local function is_forgetting(s, pass) return (pass.backlog_ms or s.cursor.ceilin
 
 ---@param s tidemill.PolledApi
 ---@param why string
-local function doubt(s, why)
-   s:doubt("shifted_pages", why .. ", so records may be missed or come twice; page by a cursor")
-end
+local function doubt(s, why) s:doubt("shifted_pages", advise(why)) end
 
 --- Warn of a seam that was not checked, once no later pass is sure to make up for it.
 ---@param s tidemill.PolledApi
@@ -206,7 +206,7 @@ local function without_forgotten(s, places, items, first)
    local reach = not is_rising and first > 1 and places[mark_of(items[first])] / 2 or 0
    for i, item in ipairs(items) do
       local is_forgotten = i < first - reach or not is_rising and places[mark_of(item)]
-      if is_remembered(item) or not is_forgotten then kept[#kept + 1] = item end
+      if is_remembered(item) or item.is_twin or not is_forgotten then kept[#kept + 1] = item end
    end
    return kept
 end
@@ -332,7 +332,7 @@ end
 ---@param previous tidemill.CursorItem[] the previous page, if it was read again
 ---@return boolean
 local function is_unmoved(s, pass, previous)
-   return not may_grow_in_front(s) and s:is_as_before(previous)
+   return not may_grow_in_front(s) and is_as_noted(pass.previous, previous)
       and (s:is_feed() or #previous == pass.previous.count)
 end
 

@@ -1,20 +1,15 @@
---- Tells apart *twins*, which are records with the same text. If the oldest come first, one that
---- follows all known records is new, unless a shift of the pages has brought it there.
+--- Tells apart *twins*, which are records with the same text. A pass counts them: one more than the
+--- position remembers is new, unless a shift of the pages has brought it there again.
 local cursor = require "tidemill.connectors.lua.cursor"
 local json_text = require "tidemill.connectors.lua.json_text"
+local places = require "tidemill.connectors.poll_http.places"
+local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
 
 local ECHOES_TO_TRUST = 2 -- one may be a shift
 local NONE = {}
-
---- Whether a pass has yet to come to an entry.
----@param pass tidemill.PagePass
----@param entry tidemill.CursorEntry
----@return boolean
-local function is_ahead(pass, entry)
-   return not (pass.is_at_tip or entry.is_met) and entry.rank > (pass.from or "")
-end
+local is_ahead = places.is_ahead
 
 -- --- records without a name of their own ---
 
@@ -77,18 +72,13 @@ local function count_known(pass, items)
    return count
 end
 
---- The entry of an item that has an id.
----@param item tidemill.CursorItem
----@return tidemill.CursorEntry?
-local function entry_of(item) return item.id and item.entry or nil end
-
 --- Whether no known record follows a page. Else the old versions at its end are in their places.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@return boolean
 local function ends_known(s, pass, page)
-   for items in s:look_ahead(page) do
+   for items in s:look_ahead(page, cursor.ENTRIES_MAX) do
       for _, item in ipairs(items) do
          local entry = item.entry
          if not entry then return true end
@@ -98,8 +88,16 @@ local function ends_known(s, pass, page)
    return true
 end
 
---- In a feed, a record may return to an earlier text: open, closed, open. An earlier text is a new
---- version if it follows all known records, or if the pass has left its old place behind.
+--- Whether an item has an earlier text of its record.
+---@param item tidemill.CursorItem that is known
+---@param renewed table<string, true> the ids that have a new version on its page
+---@return boolean?
+local function is_earlier_text(item, renewed)
+   return item.id ~= nil and (cursor.is_superseded(item.entry) or renewed[item.digest])
+end
+
+--- Find the records of a feed that return to an earlier text: open, closed, open. Such a text is a
+--- new version if it follows all known records, or if the pass has left its old place behind.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -107,8 +105,8 @@ end
 local function find_returns(s, pass, page, items)
    local follows_known, renewed = nil, {}
    for i = count_known(pass, items) + 1, #items do
-      local item, entry = items[i], entry_of(items[i])
-      if entry and (cursor.is_superseded(entry) or renewed[item.digest]) then
+      local item, entry = items[i], items[i].entry
+      if entry and is_earlier_text(item, renewed) then
          if follows_known == nil and is_ahead(pass, entry) then
             follows_known = ends_known(s, pass, page)
          end
@@ -122,7 +120,7 @@ end
 
 -- --- a page ---
 
---- Note whether the list has twins. If the newest come first, their places do not tell them apart.
+--- Note whether the list has twins.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] matched
 local function look_for_twins(s, items)
@@ -131,16 +129,11 @@ local function look_for_twins(s, items)
       local is_twin = texts[item.version] or not item.entry and s.cursor:has_text(item)
       api.has_twins, texts[item.version] = api.has_twins or is_twin or nil, true
    end
-   if api.has_twins and api.order == "falling" and api.has_links and not s.has_said_twins then
-      s.has_said_twins = true
-      s:doubt("equal_records", "records have the same text, and the newest come first, so a new "
-         .. "one may be taken for an old one; ask for ascending order in the url")
-   end
 end
 
---- Whether a page begins with a record that the pass has left behind, because the pages have
---- shifted. Else it is a twin. The first page of a pass leaves only a guess; if that takes a twin
---- for a known record, the next pass from the floor finds it.
+--- If the oldest come first: whether a shift has brought a record that the pass has left behind to
+--- the beginning of a page. On the first page of a pass this is a guess. If it takes a twin for a
+--- known record, the next pass from the floor finds that.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param first tidemill.CursorItem of the page
@@ -150,8 +143,79 @@ local function is_shifted(s, pass, first)
    if not pass.previous then
       return not s.api.has_twins and (s.api.is_by_time or not s:is_feed())
    end
-   local previous = s:look(pass.previous.request)
-   return not (previous and s:is_as_before(previous))
+   return places.have_shifted(s, pass)
+end
+
+--- If the newest come first: give each record of a page the newest entry with its text that the
+--- pass has not met. If the pages have shifted, it is rather one that the pass has met.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[] matched
+local function align_from_head(s, pass, items)
+   local c, taken, has_met = s.cursor, {}, false
+   for _, item in ipairs(items) do has_met = has_met or c:find_text(item, true, NONE) ~= nil end
+   local may_repeat, known = has_met and places.have_shifted(s, pass), 0
+   for _, item in ipairs(items) do
+      if c:has_text(item) then
+         item.entry = may_repeat and c:find_text(item, true, taken)
+            or c:find_text(item, false, taken)
+         item.is_twin, taken[item.entry or item] = not item.entry, true
+         known = known + (item.entry and 1 or 0)
+      end
+   end
+   pass.is_among_known = not may_repeat and known > #items / 2
+end
+
+--- If the newest come first, a new twin takes the entry of an older record, which the pass may not
+--- come to. A sweep counts both. A longer list can only be searched, to say that it has twins.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[] aligned
+local function check_risen(s, pass, page, items)
+   places.mark_risen(s, items, false)
+   for _, item in ipairs(pass.is_sweep and NONE or items) do
+      if item.has_risen and sweeps.keeps_all(s) then
+         s.api.swept_ms = nil
+      elseif item.has_risen and item.entry and not (s.api.has_twins or s.met.has_sought_twin) then
+         s.api.has_twins = places.find_after(s, item.entry, page) or nil
+         s.met.has_sought_twin = true
+      end
+   end
+end
+
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[] matched
+local function review_from_head(s, pass, page, items)
+   align_from_head(s, pass, items)
+   look_for_twins(s, items)
+   check_risen(s, pass, page, items)
+   if not (s.api.has_twins and s.api.has_links) or s.has_said_twins then return end
+   s.has_said_twins = true
+   s:doubt("equal_records", "records have the same text, and the newest come first, so a new "
+      .. "one may be taken for an old one; ask for ascending order in the url")
+end
+
+--- Whether the first known records that a pass from the head meets are so few, or so alike, that
+--- they may be new twins. Then the next page must tell.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[] matched
+---@return boolean
+function M.may_precede_known(s, pass, items)
+   local last, count, texts = items[#items], 0, {}
+   if s.o.cursor or pass.has_met_known or not last or not s.cursor:has_text(last) then
+      return false
+   end
+   if last.id and not s.api.has_shared_ids then return false end
+   for _, item in ipairs(items) do
+      if item.entry and not texts[item.version] then
+         count, texts[item.version] = count + 1, true
+      end
+   end
+   return count <= math.max(#items / 2, 1)
 end
 
 --- Correct the match of a page by the places of its records.
@@ -164,13 +228,16 @@ function M.review(s, pass, page, items)
    s.met.has_echo = false
    if s.o.cursor or pass.is_seeking or pass.is_rereading or not first then return end
    local has_names = first.id and not api.has_shared_ids
-   if not has_names then look_for_twins(s, items) end
-   if api.order == "falling" then return end
+   if api.order == "falling" then
+      if not has_names then review_from_head(s, pass, page, items) end
+      return
+   end
    s.met.has_echo = is_echo(s, pass, first)
    if has_names then
       if s:is_feed() then find_returns(s, pass, page, items) end
       return
    end
+   look_for_twins(s, items)
    first.is_echo = s.met.has_echo
    if not is_shifted(s, pass, first) then align(s, pass, items) end
 end
