@@ -73,3 +73,29 @@ for _, is_reversed in ipairs { false, true } do
       assert.equal(60, #run.records)
    end)
 end
+
+for _, count in ipairs { 1500, 2500 } do
+   it(("an id is shared in a list of %d whose tokens expire"):format(count), function()
+      local list, run = {}, nil
+      local function add(id)
+         list[#list + 1] = ('{"id":"d%d","n":%d,"ts":%d}'):format(id or #list, #list, 1.7e9 + #list)
+      end
+      run = simulation.new(simulation.played_api({ key = "id" }, function(path)
+         local at, ms = path:match("at=(%d+)&ms=(%d+)")
+         at = tonumber(at or 0)
+         if ms and run.api.now - ms > 300000 then return nil end
+         local link = list[at + 51] and ("<?at=%d&ms=%.0f>; rel=next"):format(at + 50, run.api.now)
+         return "[" .. table.concat(list, ",", at + 1, math.min(at + 50, #list)) .. "]",
+            { link = link }
+      end))
+      for round = 1, 9 do
+         for _ = 1, round == 1 and count or 50 do add() end
+         run:live(run.api.now + 50000)
+      end
+      add(#list - 380)
+      run:live(run.api.now + 20000)
+      add()
+      run:live(run.api.now + 600000)
+      assert.equal(#list, #run.records)
+   end)
+end

@@ -57,3 +57,27 @@ it("sees the order of a long list in a key, a nested time, or a later page", fun
    local advice = warnings_of({ key = "id" }, with_time(FLAT, 2300)).unordered_pages
    assert.matches("missed; ask for an order by time", advice)
 end)
+
+for _, case in ipairs { { "door", 5 }, { "id", 5 }, { "door", 25 }, { "id", 25 } } do
+   local name, count = case[1], case[2]
+   it(("a state that returns comes again, among %d with a field %s"):format(count, name), function()
+      local list = {}
+      for n = 1, count do list[n] = ('{"%s":"d%x","open":0}'):format(name, n * 7919 % 101) end
+      local run = simulation.run_of_list({}, list, 10)
+      run:once()
+      for round = 1, 6 do
+         list[count - 2] = list[count - 2]:gsub('"open":%d', '"open":' .. round % 2)
+         assert.equal(list[count - 2], run:once())
+      end
+   end)
+end
+
+it("an alert that clears and fires again comes again", function()
+   local list = { '{"id":"disk"}' }
+   local run = simulation.run_of_list({}, list, 10)
+   run:once()
+   list[1] = nil
+   run:once()
+   list[1] = '{"id":"disk"}'
+   assert.equal(list[1], run:once())
+end)

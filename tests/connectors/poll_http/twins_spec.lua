@@ -119,3 +119,25 @@ it("says that it cannot tell them apart if it has forgotten older records", func
    run:live(run.api.now + 100000)
    assert.matches("ascending order", run.warnings.equal_records)
 end)
+
+it("says that it cannot tell them apart in a window on a log", function()
+   local list = { '{"open":1}', '{"open":0}', '{"open":1}' }
+   local run = simulation.run_of_list({}, list, 10)
+   run:once()
+   assert.same({}, run.warnings)
+   list[4] = '{"open":0}'
+   table.remove(list, 1)
+   assert.equal('{"open":0}', run:once())
+   assert.matches("repeats = true", run.warnings.equal_records)
+end)
+
+it("a list by name has one record twice, and grows in the middle", function()
+   local list, roll = { '{"name":"a"}', '{"name":"a"}' }, mock_api.dice(1)
+   local run = simulation.run_of_list({}, list, 10)
+   for n = 1, 65 do
+      list[#list + 1] = ('{"name":"u%x"}'):format(2 ^ 24 + roll(1e6))
+      table.sort(list)
+      if n >= 55 then run:live(run.api.now + 200000) end
+   end
+   assert.equal(sorted(list), sorted(run.records))
+end)

@@ -28,7 +28,7 @@ local M = {}
 ---@field changed_at string? a time of change that is not in its id
 ---@field may_be_twin boolean? an equal record on an earlier page may be another record
 ---@field keeps_earlier boolean? the earlier versions of the record may stay listed
----@field is_echo boolean? it was the last of the previous page, and is not taken again
+---@field is_echo boolean? it was on the previous page too, and is not taken again
 ---@field is_twin boolean? it is new, although a remembered record has its text
 ---@field has_risen boolean? it may be nearer to the newest end than its entry was
 ---@field is_hidden boolean? it had slipped between two pages
@@ -453,7 +453,7 @@ function Cursor:renew(item, now)
    if item.keeps_earlier then
       for _, old in ipairs(self.by.digest[item.digest] or NONE) do old.digest = SUPERSEDED end
       self.by.digest[item.digest] = nil
-   elseif item.has_key and item.earlier then
+   elseif (item.has_key or item.is_plain) and item.earlier then
       if item.changed_at then item.earlier.ms = now end -- it has moved to the newest end
       return item.earlier
    end

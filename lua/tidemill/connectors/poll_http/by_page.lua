@@ -7,7 +7,6 @@ local cursor = require "tidemill.connectors.lua.cursor"
 local edits = require "tidemill.connectors.poll_http.edits"
 local identity = require "tidemill.connectors.poll_http.identity"
 local order = require "tidemill.connectors.poll_http.order"
-local places = require "tidemill.connectors.poll_http.places"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 local twins = require "tidemill.connectors.poll_http.twins"
 
@@ -54,6 +53,7 @@ function M.begin(s, pass)
    local api = s.api
    api.count = (api.count or 0) + 1
    pass.first_rank = ("%012d"):format(api.count)
+   pass.latest = api.clock and api.clock.latest
    if api.order == "falling" then
       pass.request, pass.is_whole, pass.number, pass.index = {}, pass.is_thorough, api.count, 0
       return
@@ -205,7 +205,8 @@ local function rank_from_head(s, pass, items, page)
    local is_at_anchor = check_end(s, pass, page, items)
    if pass.is_sweep then pass.is_over = false end
    pass.index = pass.index + #items
-   return function(i) return is_at_anchor and c.floor ~= nil and i > last_known end
+   if not (is_at_anchor and c.floor) then last_known = #items end
+   return function(i) return i > last_known or items[i].is_echo == true end
 end
 
 ---@param s tidemill.PolledApi
@@ -267,6 +268,7 @@ end
 local function note_nameless_behind(met, items)
    for _, item in ipairs(items) do
       met.has_known = met.has_known or item.entry ~= nil and not item.has_risen
+      met.has_new_behind = met.has_new_behind or met.has_known and not item.entry
       if met.has_known and not (item.id or item.entry or item.is_plain or item.is_twin) then
          met.has_nameless_inside = true
       end
@@ -292,6 +294,20 @@ local function lacks_settled(s, pass, items)
    return false
 end
 
+--- The index of the first known record. While a pass seeks that, a single record with only a known
+--- id may be a forgotten one that shares it.
+---@param pass tidemill.PagePass
+---@param items tidemill.CursorItem[]
+---@return integer?
+local function find_first_known(pass, items)
+   for i, item in ipairs(items) do
+      local entry, after = item.entry, items[i + 1] or item
+      local is_alone = pass.is_seeking and not (after.entry or after.earlier)
+      if entry and not (is_alone and entry.version ~= item.version) then return i end
+   end
+   return nil
+end
+
 --- Rank the records of a page.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -299,7 +315,7 @@ end
 ---@param page tidemill.PageAnswer
 ---@return fun(i: integer): boolean is_forgotten whether a record was given, and then forgotten
 function M.forgotten(s, pass, items, page)
-   local api, first_known = s.api, nil
+   local api = s.api
    if pass.is_sweep then pass_over_changes(s, pass, items) end
    edits.review(s, pass, page, items)
    if api.order == "falling" then
@@ -307,12 +323,11 @@ function M.forgotten(s, pass, items, page)
       return rank_from_head(s, pass, items, page)
    end
    api.count = api.count + 1
-   for i, item in ipairs(items) do
+   for _, item in ipairs(items) do
       if s:goes_by_id() then api.count = api.count + 1 end
       item.rank = ("%012d"):format(api.count)
-      first_known = first_known or item.entry and i
    end
-   local first_new = find_first_new(s, pass, items, first_known)
+   local first_new = find_first_new(s, pass, items, find_first_known(pass, items))
    s.met.has_grown_inside = s.met.has_grown_inside or has_grown_inside(s, items, first_new)
    note_nameless(s.met, items, first_new)
    if items[1] and not pass.has_begun then
@@ -435,8 +450,8 @@ local function check_shift(s, pass, have_left)
    if not (s.cursor.floor and api.has_end) then return end
    local is_lost = not pass.has_met_known and (have_left or api.order == "falling")
    if is_lost or has_overshot then
-      s.net.warn("shifted_pages", places.advise(is_lost
-         and "none of the last records is where it was" or "the pages have shifted far"))
+      s:doubt_pages(is_lost and "none of the last records is where it was"
+         or "the pages have shifted far")
    end
 end
 
@@ -462,8 +477,10 @@ function M.finish(s, pass)
    local have_left = s.api.order ~= "falling" and not pass.is_at_tip and have_records_left(s, pass)
    check_growth(s, pass, have_left)
    sweeps.check_end(s, pass)
+   sweeps.check_replaced(s, pass, have_left)
    s.must_look_back = have_left and not pass.is_whole
    if not (pass.from or pass.is_over or pass.is_at_tip) then sweeps.finish(s, pass) end
+   twins.finish(s)
    if not pass.is_whole then return end
    if pass.ends_with_new and pass.has_met_known and not pass.is_over then -- it grows at its end
       s.cursor:unrank()

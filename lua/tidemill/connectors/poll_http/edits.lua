@@ -154,7 +154,7 @@ end
 ---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem
 local function doubt_edit(s, item)
-   local name = identity.find_change_time(s.o.url, item.text)
+   local name = identity.find_change_time(s, item.text)
    s.doubted_edits[item.earlier] = item.version
    s:doubt("edited_records", ("a record has changed in its place, and is not read again. If you "
       .. "need each version, write cursor = %q, and start with --reread poll_http"):format(name))

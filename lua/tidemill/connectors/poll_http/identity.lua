@@ -24,12 +24,13 @@ local function asked_order(url)
 end
 
 --- The name of the field that tells when a record was last changed. One with "chang" in its name,
---- or with a longer name, often tells that only of a part.
----@param url string
+--- or with a longer name, often tells that only of a part. Without such a name, it is the
+--- one that clocks.lua has found.
+---@param s tidemill.PolledApi
 ---@param text string
 ---@return string?
-function M.find_change_time(url, text)
-   local asked, found, best = asked_order(url), nil, nil
+function M.find_change_time(s, text)
+   local asked, found, best = asked_order(s.o.url), s.api.moves_by, nil
    for name, json in pairs(json_text.members(text)) do
       local class = name:lower() == asked and 0 or name:lower():find("chang") and 2 or 1
       local place = ("%d%04d%s"):format(class, #name, name)
@@ -88,6 +89,25 @@ function M.keeps_versions(api)
    return api.has_shared_ids or api.has_links and not (api.has_end or api.was_one_page)
 end
 
+--- Whether a record has a time. Without one, the same text may well occur again.
+---@param item tidemill.CursorItem
+---@return boolean
+function M.has_time(item)
+   for _, json in pairs(json_text.members(item.text)) do
+      if scale.time(json_text.plain(json) or "") then return true end
+   end
+   return false
+end
+
+--- Whether a record is rather a state than an event, so that it is new if it returns to the list.
+--- It has neither a key nor a time. With an id, that holds only for a list of one page.
+---@param s tidemill.PolledApi
+---@param item tidemill.CursorItem
+---@return boolean
+function M.is_state(s, item)
+   return not (item.has_key or item.id and s.api.has_links or M.has_time(item))
+end
+
 --- How the records of a page are told apart. A record that has changed can be a new version if the
 --- list may be in the order of change, or keep all versions. Without a key it is one on the page
 --- that is polled.
@@ -97,7 +117,7 @@ end
 ---@return table rules changed_at, has_versions, keeps_versions and is_polled
 local function rules_of(s, page, request)
    if s.o.cursor then return {} end
-   local api, changed_at = s.api, M.find_change_time(s.o.url, page.records[1] or "")
+   local api, changed_at = s.api, M.find_change_time(s, page.records[1] or "")
    local is_polled = not page.next
    learn_habits(s, page.records, changed_at)
    if api.order == "falling" then is_polled = not request.page end

@@ -1,5 +1,6 @@
 --- Finds out whether the oldest or the newest records come first, in a list whose places are opaque
 --- (by_page.lua). Ids and times may show that. Else it is where the list grows.
+local places = require "tidemill.connectors.poll_http.places"
 local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
@@ -99,7 +100,7 @@ end
 ---@return boolean
 local function has_grown_in_front(s, page, items)
    if not s.api.head then return false end
-   local may_have_twins = (s.api.has_shared_ids or not items[1].id) and not s.o.cursor
+   local may_have_twins = not (s.o.cursor or places.has_names(s, items))
    for later, number in first_pages(s, page, items) do
       local shift = find_shift(s.api.head, later, not s:is_feed())
       if shift and (number > 1 or shift > 0) then return true end

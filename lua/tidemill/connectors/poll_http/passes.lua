@@ -4,6 +4,7 @@ local answers = require "tidemill.connectors.poll_http.answers"
 local backlogs = require "tidemill.connectors.poll_http.backlogs"
 local by_page = require "tidemill.connectors.poll_http.by_page"
 local by_value = require "tidemill.connectors.poll_http.by_value"
+local clocks = require "tidemill.connectors.poll_http.clocks"
 local cursor = require "tidemill.connectors.lua.cursor"
 local edits = require "tidemill.connectors.poll_http.edits"
 local json_text = require "tidemill.connectors.lua.json_text"
@@ -40,6 +41,7 @@ local M = {}
 ---@field trail tidemill.Trail? (seams.lua)
 ---@field has_lost_trail boolean?
 ---@field gap string? why a seam was not checked, until that is said
+---@field latest string? the latest time of a record when it began (clocks.lua)
 ---@field pages integer
 ---@field news integer? how many records it has given
 ---@field [string] any
@@ -78,6 +80,7 @@ Polled.__index = Polled
 
 local PAGE_SIZE_MIN = 10 -- no API limits its pages to less, if it is asked for more
 local ROUNDS_PER_CHECK = 30
+local SWEEPS_PER_POLL_MAX = 2
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
 local WEAK_KEYS = { __mode = "k" }
@@ -108,6 +111,12 @@ function Polled:doubt(name, text, count)
    self.net.warn(name, text, count)
    self.net.notice(text)
    self.doubted_ms = self.net.now()
+end
+
+--- Say that the pages have shifted.
+---@param why string
+function Polled:doubt_pages(why)
+   self:doubt("shifted_pages", why .. ", so records may be missed or come twice; page by a cursor")
 end
 
 ---@param page tidemill.PageAnswer
@@ -153,7 +162,7 @@ function Polled:look(request)
    return items, page
 end
 
---- Iterate over the records of the pages after the one that the pass is at, a page at a time.
+--- Iterate over the records of the pages after one, a page at a time.
 ---@param page tidemill.PageAnswer
 ---@param count integer it ends after that many records
 ---@return fun(): tidemill.CursorItem[]?
@@ -278,6 +287,7 @@ end
 ---@param request tidemill.PageRequest
 function Polled:jump(request)
    self.pass.request, self.pass.is_rereading, self.met.landmark = request, true, nil
+   self.met.previous = nil
 end
 
 --- Notice pages that lead in a circle. One page is remembered, for twice as long each time.
@@ -355,6 +365,15 @@ function Polled:accepts(page, items)
    return verdict == "take" and not backlogs.postpone(self, items)
 end
 
+--- Whether the changed records of a page show that they must be told apart in another way.
+---@package
+---@param page tidemill.PageAnswer
+---@param items tidemill.CursorItem[] matched
+---@return boolean
+function Polled:has_misread(page, items)
+   return shared_ids.find(self, page, items) or clocks.find(self, assert(self.pass), items)
+end
+
 --- Ask for a page, and find out what is known of its records.
 ---@package
 ---@return tidemill.PageAnswer? page nil if the pass has changed its course
@@ -376,7 +395,7 @@ function Polled:fetch()
    end)
    if warning then net.warn("restless_fields", warning) end
    if versions then seams.replace_versions(self, pass, versions) end
-   if shared_ids.find(self, page, items) then return nil end
+   if self:has_misread(page, items) then return nil end
    self.needs_hearing = reunion.see(self, pass, items)
    if self.needs_hearing then return nil end
    self.api.largest = math.max(self.api.largest, #items)
@@ -480,7 +499,9 @@ function Polled:catch_up(give, round)
    self:run(give)
    if not is_fresh then read(round % ROUNDS_PER_CHECK == 1) end
    if self.must_look_back then read() end
-   if sweeps.is_due(self, round == 1) then read(true, true) end
+   for _ = 1, SWEEPS_PER_POLL_MAX do
+      if sweeps.is_due(self, round == 1) then read(true, true) end
+   end
    if self.needs_hearing then return end
    sweeps.take_census(self, round)
    positions.store(self, give, true)

@@ -6,6 +6,14 @@ local digest = require "tidemill.connectors.lua.digest"
 
 local M = {}
 
+--- Whether the records of a page have ids that no others have, as far as is known.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+---@return boolean
+function M.has_names(s, items)
+   return items[1] ~= nil and items[1].id ~= nil and not s.api.has_shared_ids
+end
+
 --- Whether a pass has yet to come to an entry.
 ---@param pass tidemill.PagePass
 ---@param entry tidemill.CursorEntry
@@ -41,13 +49,6 @@ function M.have_shifted(s, pass)
    return next(previous.request) ~= nil and not M.is_as_noted(opening, (s:look {}))
 end
 
---- The warning for pages that have shifted.
----@param why string
----@return string
-function M.advise(why)
-   return why .. ", so records may be missed or come twice; page by a cursor"
-end
-
 -- --- if the newest come first ---
 
 ---@param s tidemill.PolledApi
@@ -77,12 +78,11 @@ local function mark_inverted(items)
 end
 
 --- Set `has_risen` in the records of a page. That holds for all that look known until the pass
---- joins the known records, which it does at the newest of them.
+--- joins the known records, which it does at the newest, or at an unchanged one with a name.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[] matched
----@param has_names boolean then it also joins them at any record that is unchanged
-function M.mark_risen(s, items, has_names)
-   local met = s.met
+function M.mark_risen(s, items)
+   local met, has_names = s.met, M.has_names(s, items)
    local expected = not met.has_joined and find_next(s)
    for _, item in ipairs(items) do
       local entry = item.entry or item.earlier
@@ -126,23 +126,28 @@ end
 ---@param s tidemill.PolledApi
 ---@param old tidemill.CursorEntry
 ---@param page tidemill.PageAnswer
----@return boolean
+---@return boolean? is_listed nil if the API sends no such page
 function M.find_after(s, old, page)
+   local is_listed
    for items in s:look_ahead(page, cursor.ENTRIES_MAX) do
-      local is_listed = M.find_on_page(s, old, items)
-      if is_listed ~= nil then return is_listed end
+      is_listed = M.find_on_page(s, old, items)
+      if is_listed ~= nil then break end
+      is_listed = false
    end
-   return false
+   return is_listed
 end
 
---- Look for the text of an entry that the pass has left behind.
+--- Look for the text of an entry that the pass has left behind. The token of its page may have
+--- expired; then the search begins at the first page.
 ---@param s tidemill.PolledApi
 ---@param old tidemill.CursorEntry
 ---@return boolean
 function M.find_behind(s, old)
    local function is_below(entry) return entry.rank < old.rank end
    local mark = s.api.order ~= "falling" and s.cursor:find(s.api.largest, is_below)
-   return M.find_after(s, old, answers.leading_to { page = mark and mark.place or nil })
+   local is_listed = mark and M.find_after(s, old, answers.leading_to { page = mark.place })
+   if is_listed ~= nil and mark then return is_listed end
+   return M.find_after(s, old, answers.leading_to {}) == true
 end
 
 return M

@@ -49,7 +49,8 @@ local function summarize(s)
    for _, entry in ipairs(c.entries) do is_settled = is_settled and c:is_settled(entry) end
    return mill.json.encode { c.floor and c.floor.place or "", is_settled, s.pass ~= nil,
       api.order or "", api.tip or "", api.stuck_at or "", api.is_list or false, api.head ~= nil,
-      api.census and api.census.request or false, api.first_page ~= nil, api.edits or "" }
+      api.census and api.census.request or false, api.first_page ~= nil, api.edits or "",
+      #c.entries }
 end
 
 --- An old version of a record is known only by its text, which another query may change.

@@ -68,13 +68,12 @@ local function is_at_end(s, page, count, news)
       and rests_after(s, page, is_small, news)
 end
 
---- Whether a page is empty, but for the last record of the previous one (twins.lua).
+--- Whether a page is empty, but for echoes (echoes.lua).
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[]
----@param news integer
 ---@return boolean
-local function lacks_records(s, items, news)
-   return not items[1] or s.met.has_echo == true and not items[2] and news == 0 and s:is_feed()
+local function lacks_records(s, items)
+   return not items[1] or items[#items].is_echo == true and s:is_feed()
 end
 
 --- A feed names a next page after its last record. The `tip` is the last of those that was empty.
@@ -85,7 +84,7 @@ end
 ---@param news integer
 ---@return tidemill.PageRequest? request nil if the pass ends
 function M.choose(s, request, page, items, news)
-   local is_empty = lacks_records(s, items, news)
+   local is_empty = lacks_records(s, items)
    local pass, api = assert(s.pass), s.api
    if news > 0 then api.tip = nil end
    if not request then return nil end

@@ -4,7 +4,6 @@
 ---
 --- So a pass keeps a *trail*: digests of its last records. Before it takes a page, it reads the
 --- previous one again. If neither has the trail, it searches for that from the first page.
-local advise = require("tidemill.connectors.poll_http.places").advise
 local answers = require "tidemill.connectors.poll_http.answers"
 local digest = require "tidemill.connectors.lua.digest"
 local is_as_noted = require("tidemill.connectors.poll_http.places").is_as_noted
@@ -79,16 +78,12 @@ end
 ---@return boolean
 local function is_forgetting(s, pass) return (pass.backlog_ms or s.cursor.ceiling) ~= nil end
 
----@param s tidemill.PolledApi
----@param why string
-local function doubt(s, why) s:doubt("shifted_pages", advise(why)) end
-
 --- Warn of a seam that was not checked, once no later pass is sure to make up for it.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 local function check_gap(s, pass)
    if pass.gap and (is_forgetting(s, pass) or #s.cursor.entries > ENTRIES_NEAR_LIMIT) then
-      doubt(s, pass.gap)
+      s:doubt_pages(pass.gap)
       pass.gap = nil
    end
 end
@@ -138,7 +133,7 @@ end
 local function give_up(s, pass)
    s:jump(assert(pass.trail.resume))
    pass.trail, pass.has_lost_trail, pass.recovered_ms = nil, true, nil
-   doubt(s, "the pages have shifted, and it cannot go on from its last records")
+   s:doubt_pages("the pages have shifted, and it cannot go on from its last records")
 end
 
 --- Begin to search for the trail.
@@ -149,7 +144,9 @@ function M.search(s, pass)
    trail.resume, trail.request, trail.small = trail.resume or pass.request, nil, 0
    trail.searches = trail.searches + 1
    if trail.searches > SEARCHES_MAX then return give_up(s, pass) end
-   if s.api.has_twins then doubt(s, "the pages have shifted, and records have the same text") end
+   if s.api.has_twins then
+      s:doubt_pages("the pages have shifted, and records have the same text")
+   end
    s:jump { value = pass.sent }
    s.net.notice(SEARCH)
 end

@@ -6,6 +6,7 @@ local places = require "tidemill.connectors.poll_http.places"
 
 local M = {}
 
+local FIRST_SEARCHES = 5
 local SEARCHES_AT_ONCE = 5
 local POLLS_PER_SEARCH = 30 -- after those
 local STEADY_MS = 2000
@@ -25,7 +26,7 @@ end
 ---@param s tidemill.PolledApi
 ---@return boolean is_granted
 local function take_first_search(s)
-   if s.met.has_searched or (s.api.searches or 0) >= SEARCHES_AT_ONCE then return false end
+   if s.met.has_searched or (s.api.searches or 0) >= FIRST_SEARCHES then return false end
    s.api.searches, s.met.has_searched = (s.api.searches or 0) + 1, true
    return true
 end
@@ -59,7 +60,7 @@ end
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
 ---@param item tidemill.CursorItem that has a namesake
----@return boolean
+---@return boolean?
 local function is_still_listed(s, page, items, item)
    local old = assert(places.namesake_of(item))
    local is_ahead = places.is_ahead(s.pass, old)
@@ -95,8 +96,8 @@ end
 ---@param items tidemill.CursorItem[] matched
 ---@return boolean is_found then the page must be read again, since its records have other names
 function M.find(s, page, items)
-   if s.o.cursor or s.api.has_shared_ids or not (items[1] and items[1].id) then return false end
-   if s.api.order == "falling" then places.mark_risen(s, items, true) end
+   if s.o.cursor or not places.has_names(s, items) then return false end
+   if s.api.order == "falling" then places.mark_risen(s, items) end
    look_for_steady(s, items)
    for _, item in ipairs(items) do
       local old = places.namesake_of(item)

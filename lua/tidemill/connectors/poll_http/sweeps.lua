@@ -13,7 +13,7 @@ local M = {}
 ---@field count integer
 ---@field forgotten integer how many records the position had forgotten
 ---@field given integer how many it had given, at the last page
----@field last string? if the newest come first: the record after which the count goes on
+---@field last string? the record after which the count goes on
 ---@field has_begun boolean? the count has passed the remembered records
 
 local POLLS_PER_PAGE, POLLS_PER_PAGE_BY_TIME = 2, 8 -- between two sweeps
@@ -52,13 +52,46 @@ function M.is_due(s, is_start)
    return math.abs(s.net.now() - api.swept_ms) >= pages * polls * s.o.every
 end
 
+---@param s tidemill.PolledApi
+---@return boolean
+local function has_unmet(s)
+   for _, entry in ipairs(s.cursor.entries) do
+      if not entry.is_met then return true end
+   end
+   return false
+end
+
+--- Forget the states (identity.is_state) that have left the list, so that they are new if they
+--- return. One sweep may miss a record when pages shift, so a second one follows at once.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+local function forget_states(s, pass)
+   local api, last = s.api, s.api.swept_rank or ""
+   if not (api.has_states and M.keeps_all(s) and has_unmet(s)) then return end
+   s.met.has_lost_states = true
+   s.cursor:filter(function(entry)
+      return entry.is_met or api.has_links and (entry.rank >= last or not pass.is_sweep)
+   end)
+   if has_unmet(s) then api.swept_ms, s.has_swept = nil, false end
+end
+
+--- A state that has left the polled page may have been replaced by a new one. Sweeps find out.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param have_left boolean whether records have left the pages of the pass
+function M.check_replaced(s, pass, have_left)
+   local may_replace = have_left or s.met.has_new_behind
+   if s.api.has_states and may_replace and (pass.news or 0) > 0 then s.api.swept_ms = nil end
+end
+
 --- A pass has read the whole list. If room gets short, forget the records that two sweeps have not
---- met: one sweep may miss a record when pages shift.
+--- met.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.finish(s, pass)
    local c, api = s.cursor, s.api
    api.swept_ms, s.has_swept = s.net.now(), true
+   forget_states(s, pass)
    if not pass.is_sweep then return end
    local last = api.swept_rank
    if last and #c.entries > ENTRIES_TO_CLEAN then
@@ -116,13 +149,16 @@ end
 ---@param items tidemill.CursorItem[]
 ---@return boolean is_complete
 local function count_rising(s, census, items)
-   for _, item in ipairs(items) do
+   local may_echo = (s.api.echoes or 0) > 0
+   for i, item in ipairs(items) do
+      if may_echo and item.version == census.last then census.count = census.count - i end
       if item.entry or item.earlier then
          census.forgotten = count_forgotten(s)
          return true
       end
       census.count = census.count + 1
    end
+   census.last = items[1] and items[#items].version
    return false
 end
 

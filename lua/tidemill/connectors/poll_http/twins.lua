@@ -1,33 +1,18 @@
 --- Tells apart *twins*, which are records with the same text. A pass counts them: one more than the
---- position remembers is new, unless a shift of the pages has brought it there again.
+--- position remembers is new, unless a shift of the pages has brought it there again. In a feed
+--- whose records have names, a twin is a return to an earlier version.
 local cursor = require "tidemill.connectors.lua.cursor"
-local json_text = require "tidemill.connectors.lua.json_text"
+local echoes = require "tidemill.connectors.poll_http.echoes"
+local identity = require "tidemill.connectors.poll_http.identity"
 local places = require "tidemill.connectors.poll_http.places"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
 
-local ECHOES_TO_TRUST = 2 -- one may be a shift
 local NONE = {}
 local is_ahead = places.is_ahead
 
 -- --- records without a name of their own ---
-
---- Some APIs begin each page with the last record of the previous one, and have no empty page.
---- Without an id, such a record is more likely a twin.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param first tidemill.CursorItem of a page
----@return boolean
-local function is_echo(s, pass, first)
-   local api = s.api
-   if api.has_empty_end or not pass.request.page then return false end
-   if not pass.previous then return (api.echoes or 0) >= ECHOES_TO_TRUST end
-   local is_same = first.version == pass.previous.last
-      and json_text.field(first.text, s.o.key or "id") ~= nil
-   api.echoes = is_same and math.min((api.echoes or 0) + 1, ECHOES_TO_TRUST) or nil
-   return is_same
-end
 
 --- Give each record of a page the next entry with its text, if the pass has yet to come to one.
 ---@param s tidemill.PolledApi
@@ -127,8 +112,21 @@ local function look_for_twins(s, items)
    local api, texts = s.api, {}
    for _, item in ipairs(api.has_twins and NONE or items) do
       local is_twin = texts[item.version] or not item.entry and s.cursor:has_text(item)
-      api.has_twins, texts[item.version] = api.has_twins or is_twin or nil, true
+      if is_twin and not item.is_echo then api.has_twins = true end
+      texts[item.version] = true
    end
+end
+
+--- Whether a record has the text of the first entry that the pass has yet to come to.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_expected(s, pass, item)
+   for _, entry in ipairs(s.cursor:sorted()) do
+      if is_ahead(pass, entry) then return entry.version == item.version end
+   end
+   return false
 end
 
 --- If the oldest come first: whether a shift has brought a record that the pass has left behind to
@@ -141,9 +139,21 @@ end
 local function is_shifted(s, pass, first)
    if first.is_echo or not first.entry or is_ahead(pass, first.entry) then return false end
    if not pass.previous then
-      return not s.api.has_twins and (s.api.is_by_time or not s:is_feed())
+      if s:is_feed() then return s.api.is_by_time and not s.api.has_twins end
+      return not is_expected(s, pass, first)
    end
    return places.have_shifted(s, pass)
+end
+
+--- Whether a page has a text that the pass has met, other than in an echo.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] matched
+---@return boolean
+local function has_met_text(s, items)
+   for _, item in ipairs(items) do
+      if not item.is_echo and s.cursor:find_text(item, true, NONE) then return true end
+   end
+   return false
 end
 
 --- If the newest come first: give each record of a page the newest entry with its text that the
@@ -152,11 +162,10 @@ end
 ---@param pass tidemill.PagePass
 ---@param items tidemill.CursorItem[] matched
 local function align_from_head(s, pass, items)
-   local c, taken, has_met = s.cursor, {}, false
-   for _, item in ipairs(items) do has_met = has_met or c:find_text(item, true, NONE) ~= nil end
-   local may_repeat, known = has_met and places.have_shifted(s, pass), 0
+   local c, taken, known = s.cursor, {}, 0
+   local may_repeat = has_met_text(s, items) and places.have_shifted(s, pass)
    for _, item in ipairs(items) do
-      if c:has_text(item) then
+      if c:has_text(item) and not item.is_echo then
          item.entry = may_repeat and c:find_text(item, true, taken)
             or c:find_text(item, false, taken)
          item.is_twin, taken[item.entry or item] = not item.entry, true
@@ -173,7 +182,7 @@ end
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[] aligned
 local function check_risen(s, pass, page, items)
-   places.mark_risen(s, items, false)
+   places.mark_risen(s, items)
    for _, item in ipairs(pass.is_sweep and NONE or items) do
       if item.has_risen and sweeps.keeps_all(s) then
          s.api.swept_ms = nil
@@ -209,7 +218,7 @@ function M.may_precede_known(s, pass, items)
    if s.o.cursor or pass.has_met_known or not last or not s.cursor:has_text(last) then
       return false
    end
-   if last.id and not s.api.has_shared_ids then return false end
+   if places.has_names(s, items) then return false end
    for _, item in ipairs(items) do
       if item.entry and not texts[item.version] then
          count, texts[item.version] = count + 1, true
@@ -224,22 +233,26 @@ end
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[] matched
 function M.review(s, pass, page, items)
-   local api, first = s.api, items[1]
-   s.met.has_echo = false
-   if s.o.cursor or pass.is_seeking or pass.is_rereading or not first then return end
-   local has_names = first.id and not api.has_shared_ids
-   if api.order == "falling" then
-      if not has_names then review_from_head(s, pass, page, items) end
-      return
+   if s.o.cursor or pass.is_seeking or pass.is_rereading or not items[1] then return end
+   s.api.has_states = identity.is_state(s, items[1]) or nil
+   if places.has_names(s, items) then
+      if not s:is_feed() then return end
+      echoes.mark(s, page, items)
+      for _, item in ipairs(items) do item.is_echo = item.is_echo and item.entry ~= nil end
+      return find_returns(s, pass, page, items)
    end
-   s.met.has_echo = is_echo(s, pass, first)
-   if has_names then
-      if s:is_feed() then find_returns(s, pass, page, items) end
-      return
-   end
+   echoes.mark(s, page, items)
+   if s.api.order == "falling" then return review_from_head(s, pass, page, items) end
    look_for_twins(s, items)
-   first.is_echo = s.met.has_echo
-   if not is_shifted(s, pass, first) then align(s, pass, items) end
+   if not is_shifted(s, pass, items[1]) then align(s, pass, items) end
+end
+
+--- A pass has ended. A list of one page may be a window on a log, whose twins hide each other.
+---@param s tidemill.PolledApi
+function M.finish(s)
+   if not (s.api.has_twins and s.met.has_lost_states) or s.api.has_links then return end
+   s:doubt("equal_records", "records have the same text, and some leave the list, so a new one may "
+      .. "be taken for one of those; to get each answer whole, write repeats = true")
 end
 
 return M
