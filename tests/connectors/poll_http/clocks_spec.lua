@@ -34,3 +34,13 @@ it("an edit that leaves the time as it was is no new record", function()
    assert.equal(40, #run.records)
    assert.same({}, run.warnings)
 end)
+
+it("a time that is extended in its place is no time of change", function()
+   local list = {}
+   for n = 1, 8 do list[n] = ('{"id":%d,"expires":%d}'):format(n, 1.7e9 + n) end
+   local run = simulation.run_of_list({ key = "id" }, list, 10)
+   run:once()
+   list[3] = '{"id":3,"expires":1700000099}'
+   assert.equal("", run:once())
+   assert.same({}, run.warnings)
+end)

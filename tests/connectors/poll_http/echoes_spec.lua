@@ -52,3 +52,12 @@ it("each page begins with a pinned record", function()
          rows[at + 11] and '"t' .. at + 10 .. '"' or "null")
    end)), 1)
 end)
+
+it("says that a single seam does not tell an echo from a twin", function()
+   local list = {}
+   for n = 1, 15 do list[n] = ('{"ts":%d}'):format(1.7e9 + n) end
+   list[11] = list[10]
+   local run = simulation.run_of_list({}, list, 10)
+   run:once()
+   assert.matches("overlap", run.warnings.equal_records)
+end)

@@ -28,3 +28,17 @@ it("is not misled for good by a late record at the head", function()
    run:live(run.api.now + 30000)
    assert.equal(401, #run.records)
 end)
+
+it("a changed record on the first page does not make it read the whole list", function()
+   local list = {}
+   for n = 1, 600 do list[n] = ('{"order":"o%d","step":0}'):format(n) end
+   local run = simulation.run_of_list({}, list, 20)
+   run:live(run.api.now + 20000)
+   local pass, requests = run.api.pass, run.api.requests
+   function run.api.pass(api, ms)
+      pass(api, ms)
+      list[4] = ('{"order":"o4","step":%d}'):format((api.now - 1.8e12) / 10000)
+   end
+   run:live(run.api.now + 200000)
+   assert.is_true(run.api.requests - requests < 200)
+end)

@@ -81,3 +81,44 @@ it("an alert that clears and fires again comes again", function()
    list[1] = '{"id":"disk"}'
    assert.equal(list[1], run:once())
 end)
+
+local function alerts(count, is_reversed)
+   local list = { is_reversed = is_reversed }
+   local run = simulation.run_of_list({}, list, 10)
+   for n = 1, count do
+      list[n] = ('{"alert":"a%x"}'):format(n * 7919 % 1009)
+      if n >= count - 1 then run:live(run.api.now + 60000) end
+   end
+   return list, run
+end
+
+it("rests again after an alert has returned at the end", function()
+   local list, run = alerts(35)
+   table.insert(list, table.remove(list, 3))
+   run:live(run.api.now + 300000)
+   local requests = run.api.requests
+   run:live(run.api.now + 1000000)
+   assert.equal(36, #run.records)
+   assert.is_true(run.api.requests - requests < 200)
+end)
+
+it("says that a returning alert may be missed, if sweeps cannot follow the list", function()
+   for count, is_reversed in pairs { [35] = true, [95] = false } do
+      local list, run = alerts(count, is_reversed)
+      assert.same({}, run.warnings)
+      table.insert(list, table.remove(list, 3))
+      run:live(run.api.now + 300000)
+      assert.matches("returns soon", run.warnings.equal_records)
+   end
+end)
+
+it("a record with a nested time does not come again after an empty answer", function()
+   local record = '{"id":1,"meta":{"at":"Wed, 01 May 2024 10:00:00 GMT"}}'
+   local list = { record }
+   local run = simulation.run_of_list({}, list, 10)
+   run:once()
+   list[1] = nil
+   run:once()
+   list[1] = record
+   assert.equal("", run:once())
+end)

@@ -72,6 +72,7 @@ Cursor.__index = Cursor
 M.ENTRIES_MAX = 3000 -- a position has room for 60 KiB
 M.LOOK_MS = 1100 -- between two looks at a changed record: longer than a second
 M.ENTRIES_BETWEEN_PASSES = 2000
+M.NO_RANK = "!" -- of an entry whose place in the list is not known
 local MARKS_BYTES_MAX, GROUPS_MAX = 6 * 1024, 40
 local RESTLESS_CHANGES, LOOKS_MAX = 3, 8
 local RESTLESS_CHANGES_IN_FEED = 6 -- there, a busy record looks the same, and its versions count
@@ -610,7 +611,7 @@ end
 --- The ranks have lost their meaning. The records stay known.
 function Cursor:unrank()
    self.ceiling, self.floor = nil, self.floor and { rank = "", place = self.floor.place }
-   for _, entry in ipairs(self.entries) do entry.rank, entry.place = "!", nil end
+   for _, entry in ipairs(self.entries) do entry.rank, entry.place = M.NO_RANK, nil end
 end
 
 return M

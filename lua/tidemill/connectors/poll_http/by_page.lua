@@ -3,6 +3,7 @@
 ---
 --- If the oldest come first, a pass goes from a recent page to the end. If the newest come first,
 --- it goes from the first page, the *head*, to records that are known.
+local clocks = require "tidemill.connectors.poll_http.clocks"
 local cursor = require "tidemill.connectors.lua.cursor"
 local edits = require "tidemill.connectors.poll_http.edits"
 local identity = require "tidemill.connectors.poll_http.identity"
@@ -53,7 +54,7 @@ function M.begin(s, pass)
    local api = s.api
    api.count = (api.count or 0) + 1
    pass.first_rank = ("%012d"):format(api.count)
-   pass.latest = api.clock and api.clock.latest
+   clocks.begin(s, pass)
    if api.order == "falling" then
       pass.request, pass.is_whole, pass.number, pass.index = {}, pass.is_thorough, api.count, 0
       return
@@ -268,7 +269,6 @@ end
 local function note_nameless_behind(met, items)
    for _, item in ipairs(items) do
       met.has_known = met.has_known or item.entry ~= nil and not item.has_risen
-      met.has_new_behind = met.has_new_behind or met.has_known and not item.entry
       if met.has_known and not (item.id or item.entry or item.is_plain or item.is_twin) then
          met.has_nameless_inside = true
       end

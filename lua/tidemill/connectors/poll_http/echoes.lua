@@ -58,7 +58,7 @@ local function has_twins(s, items) return s.api.has_twins or count_texts(items) 
 ---@param items tidemill.CursorItem[]
 ---@return boolean
 local function is_monotonous(s, items)
-   return (s.api.has_shared_ids or has_twins(s, items)) and not identity.has_time(items[1])
+   return (s.api.has_shared_ids or has_twins(s, items)) and not identity.has_time(items[1].text)
 end
 
 --- Judge a seam. In a list with twins, a single seam without an echo outweighs all others.
@@ -95,6 +95,8 @@ end
 ---@return integer count
 local function count_expected(s, items)
    if (s.api.echoes or 0) < SCORE_TO_TRUST then return 0 end
+   local may_be_forgotten = s.pass.is_whole and s.cursor.floor
+   if not (may_be_forgotten or s.cursor:has_text(items[1])) then return 0 end
    if is_monotonous(s, items) then return 1 end
    local count = 1
    while items[count + 1] and s.cursor:has_text(items[count + 1]) do
@@ -105,16 +107,18 @@ local function count_expected(s, items)
    return count
 end
 
---- Whether the records that a seam repeats are echoes. Among twins, that is never sure.
+--- Whether the records that a seam repeats are echoes. Among twins, or at a single seam, that is
+--- not sure.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[]
 ---@return boolean
 local function is_believed(s, items)
    if s.api.echoes <= 0 then return false end
-   if not has_twins(s, items) then return true end
+   local needed = has_twins(s, items) and SCORE_MAX or 1
+   if needed == 1 and s.api.echoes >= SCORE_TO_TRUST then return true end
    s:doubt("equal_records", "records have the same text, and the pages seem to overlap, so one "
       .. "may be missed or come twice; set key, or page by a cursor")
-   return s.api.echoes == SCORE_MAX
+   return s.api.echoes >= needed
 end
 
 --- A seam counts for the score only once: when a record behind it is new.

@@ -89,12 +89,14 @@ function M.keeps_versions(api)
    return api.has_shared_ids or api.has_links and not (api.has_end or api.was_one_page)
 end
 
---- Whether a record has a time. Without one, the same text may well occur again.
----@param item tidemill.CursorItem
+--- Whether a record has a time, at any depth. Without one, the same text may well occur again.
+---@param text string
 ---@return boolean
-function M.has_time(item)
-   for _, json in pairs(json_text.members(item.text)) do
-      if scale.time(json_text.plain(json) or "") then return true end
+function M.has_time(text)
+   for _, pattern in ipairs { ':%s*"([^"]*)"', '"%s*:%s*([%d.]+)' } do
+      for value in text:gmatch(pattern) do
+         if scale.time(value) then return true end
+      end
    end
    return false
 end
@@ -105,7 +107,7 @@ end
 ---@param item tidemill.CursorItem
 ---@return boolean
 function M.is_state(s, item)
-   return not (item.has_key or item.id and s.api.has_links or M.has_time(item))
+   return not (item.has_key or item.id and s.api.has_links or M.has_time(item.text))
 end
 
 --- How the records of a page are told apart. A record that has changed can be a new version if the

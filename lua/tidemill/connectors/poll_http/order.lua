@@ -75,14 +75,18 @@ local function first_pages(s, page, items)
 end
 
 --- Whether all records that were first are now further down, side by side. A single one of them may
---- be a twin (twins.lua).
+--- be a twin (twins.lua). If most are in their places, the others have only changed.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer the head
 ---@param items tidemill.CursorItem[]
 ---@return boolean
 local function is_head_further_down(s, page, items)
-   local head, listed = {}, ""
-   for i, known in ipairs(s.api.head) do head[i] = known[2] end
+   local head, listed, stayed = {}, "", 0
+   for i, known in ipairs(s.api.head) do
+      head[i] = known[2]
+      if items[i] and items[i].version == known[2] then stayed = stayed + 1 end
+   end
+   if stayed > math.min(#head, #items) / 2 and not s.api.has_twins then return false end
    for later in first_pages(s, page, items) do
       local versions = {}
       for i, item in ipairs(later) do versions[i] = item.version end

@@ -41,7 +41,7 @@ local M = {}
 ---@field trail tidemill.Trail? (seams.lua)
 ---@field has_lost_trail boolean?
 ---@field gap string? why a seam was not checked, until that is said
----@field latest string? the latest time of a record when it began (clocks.lua)
+---@field clocks table<string, string>? the latest times when it began (clocks.lua)
 ---@field pages integer
 ---@field news integer? how many records it has given
 ---@field [string] any
@@ -62,6 +62,7 @@ local M = {}
 ---@field has_key boolean? a record has had the field `key`
 ---@field is_heard boolean? in this poll
 ---@field has_said_twins boolean? since the start
+---@field has_said_states boolean? since the start
 ---@field has_swept boolean? in this poll
 ---@field has_checked_room boolean? since the start (sweeps.lua)
 ---@field must_look_back boolean? the next pass is thorough
@@ -371,7 +372,7 @@ end
 ---@param items tidemill.CursorItem[] matched
 ---@return boolean
 function Polled:has_misread(page, items)
-   return shared_ids.find(self, page, items) or clocks.find(self, assert(self.pass), items)
+   return shared_ids.find(self, page, items) or clocks.find(self, items)
 end
 
 --- Ask for a page, and find out what is known of its records.

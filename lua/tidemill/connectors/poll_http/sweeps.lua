@@ -19,6 +19,7 @@ local M = {}
 local POLLS_PER_PAGE, POLLS_PER_PAGE_BY_TIME = 2, 8 -- between two sweeps
 local POLLS_PER_CENSUS_PAGE = 8
 local PAGES_AT_START_MAX = 20 -- of a list by time
+local PAGES_TO_FOLLOW_MAX = 5
 local ENTRIES_TO_CLEAN = 1000
 
 ---@param s tidemill.PolledApi
@@ -61,18 +62,41 @@ local function has_unmet(s)
    return false
 end
 
---- Forget the states (identity.is_state) that have left the list, so that they are new if they
---- return. One sweep may miss a record when pages shift, so a second one follows at once.
+--- Whether sweeps can follow each change of a list of states (identity.is_state) at once.
+---@param s tidemill.PolledApi
+---@return boolean
+local function can_follow(s)
+   local is_short = #s.cursor.entries <= PAGES_TO_FOLLOW_MAX * s.api.largest
+   return is_short and M.keeps_all(s)
+end
+
+--- A state has left a list of several pages, and the position may not forget it in time.
+---@param s tidemill.PolledApi
+function M.doubt_states(s)
+   if not s.api.has_links or s.has_said_states then return end
+   s.has_said_states = true
+   s:doubt("equal_records", "records without a key or a time leave a list of several pages, so one "
+      .. "that returns soon may be missed; set key, or write repeats = true")
+end
+
+--- Forget the states that have left the list, so that they are new if they return. One sweep may
+--- miss a record when pages shift, so it takes two. Those may meet twins in turn.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 local function forget_states(s, pass)
-   local api, last = s.api, s.api.swept_rank or ""
-   if not (api.has_states and M.keeps_all(s) and has_unmet(s)) then return end
+   local api, c, was_missing = s.api, s.cursor, s.api.is_missing_states
+   api.is_missing_states = api.has_states and M.keeps_all(s) and has_unmet(s) or nil
+   if not api.is_missing_states then return end
    s.met.has_lost_states = true
-   s.cursor:filter(function(entry)
-      return entry.is_met or api.has_links and (entry.rank >= last or not pass.is_sweep)
+   local is_second = was_missing and pass.is_sweep
+   local met = {}
+   for _, entry in ipairs(c.entries) do met[entry.version] = met[entry.version] or entry.is_met end
+   c:filter(function(entry)
+      if entry.is_met or not api.has_links then return entry.is_met end
+      return not is_second or entry.rank >= (api.swept_rank or "") and not met[entry.version]
    end)
-   if has_unmet(s) then api.swept_ms, s.has_swept = nil, false end
+   if api.order == "falling" or not can_follow(s) then M.doubt_states(s) end
+   if can_follow(s) and has_unmet(s) then api.swept_ms, s.has_swept = nil, false end
 end
 
 --- A state that has left the polled page may have been replaced by a new one. Sweeps find out.
@@ -80,8 +104,9 @@ end
 ---@param pass tidemill.PagePass
 ---@param have_left boolean whether records have left the pages of the pass
 function M.check_replaced(s, pass, have_left)
-   local may_replace = have_left or s.met.has_new_behind
-   if s.api.has_states and may_replace and (pass.news or 0) > 0 then s.api.swept_ms = nil end
+   if not (s.api.has_states and have_left and (pass.news or 0) > 0) or s:is_feed() then return end
+   if not can_follow(s) then return M.doubt_states(s) end
+   s.api.swept_ms = nil
 end
 
 --- A pass has read the whole list. If room gets short, forget the records that two sweeps have not

@@ -193,6 +193,17 @@ local function check_risen(s, pass, page, items)
    end
 end
 
+--- Whether a state may have left its place, and returned at the head.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[]
+---@return boolean
+local function has_risen_state(s, items)
+   for _, item in ipairs(s.api.has_states and not s.api.has_twins and items or NONE) do
+      if item.has_risen and item.entry and item.entry.rank ~= cursor.NO_RANK then return true end
+   end
+   return false
+end
+
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -201,6 +212,7 @@ local function review_from_head(s, pass, page, items)
    align_from_head(s, pass, items)
    look_for_twins(s, items)
    check_risen(s, pass, page, items)
+   if has_risen_state(s, items) then sweeps.doubt_states(s) end
    if not (s.api.has_twins and s.api.has_links) or s.has_said_twins then return end
    s.has_said_twins = true
    s:doubt("equal_records", "records have the same text, and the newest come first, so a new "
