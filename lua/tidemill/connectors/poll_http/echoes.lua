@@ -53,7 +53,7 @@ end
 ---@return boolean
 local function has_twins(s, items) return s.api.has_twins or count_texts(items) < #items end
 
---- Whether even several records may, since the texts can come in turn.
+--- Whether a run of several records may repeat by chance, as texts do that come in turn.
 ---@param s tidemill.PolledApi
 ---@param items tidemill.CursorItem[]
 ---@return boolean
@@ -121,7 +121,7 @@ local function is_believed(s, items)
    return s.api.echoes >= needed
 end
 
---- A seam counts for the score only once: when a record behind it is new.
+--- The echoes of a page. Its seam counts for the score only once: when the page ends with news.
 ---@param s tidemill.PolledApi
 ---@param page tidemill.PageAnswer
 ---@param previous tidemill.CursorItem[]
@@ -136,6 +136,11 @@ local function count_echoes(s, page, previous, items)
    if is_first then judge_next_seams(s, page, items) end
    return count > 0 and is_believed(s, items) and count or 0
 end
+
+--- Note a page that is not judged, for the next seam.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] matched
+function M.skip(s, items) s.met.previous = items end
 
 --- Set `is_echo` in the first records of a page. An API that has an empty page has no echoes.
 ---@param s tidemill.PolledApi

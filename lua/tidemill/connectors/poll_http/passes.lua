@@ -288,7 +288,6 @@ end
 ---@param request tidemill.PageRequest
 function Polled:jump(request)
    self.pass.request, self.pass.is_rereading, self.met.landmark = request, true, nil
-   self.met.previous = nil
 end
 
 --- Notice pages that lead in a circle. One page is remembered, for twice as long each time.

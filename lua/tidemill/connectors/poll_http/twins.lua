@@ -245,7 +245,8 @@ end
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[] matched
 function M.review(s, pass, page, items)
-   if s.o.cursor or pass.is_seeking or pass.is_rereading or not items[1] then return end
+   if s.o.cursor or not items[1] then return end
+   if pass.is_seeking or pass.is_rereading then return echoes.skip(s, items) end
    s.api.has_states = identity.is_state(s, items[1]) or nil
    if places.has_names(s, items) then
       if not s:is_feed() then return end
