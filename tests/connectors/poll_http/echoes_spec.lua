@@ -61,3 +61,20 @@ it("says that a single seam does not tell an echo from a twin", function()
    run:once()
    assert.matches("overlap", run.warnings.equal_records)
 end)
+
+it("pages overlap, and their tokens expire", function()
+   local rows, era = {}, 0
+   local api = inclusive_api(rows, "oldest first", 1)
+   local run, answer = simulation.new(api), api.answer
+   function api.answer(_, url)
+      if tonumber(url:match("p=t%d+e(%d+)") or era) ~= era then return 400, {}, "" end
+      local status, headers, body = answer(api, url)
+      return status, headers, (body:gsub('("t%d+)"', "%1e" .. era .. '"'))
+   end
+   for round = 1, 5 do
+      for n = #rows + 1, #rows + 45 do rows[n] = ('{"event":%d,"ts":%d}'):format(n, 1.7e9 + n) end
+      run:live(api.now + 100000)
+      era = round
+   end
+   assert.same(rows, run.records)
+end)

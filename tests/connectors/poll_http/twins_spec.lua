@@ -113,10 +113,19 @@ it("says that it cannot tell them apart if it has forgotten older records", func
    run:once()
    list[2501] = '{"door":"side"}'
    run:live(run.api.now + 100000)
-   assert.is_nil(run.warnings.equal_records)
-   list[2502] = list[2501 - 15]
-   list[2503] = list[2501]
+   for n = 2502, 2530 do list[n] = ('{"door":"d%d"}'):format(n) end
    run:live(run.api.now + 100000)
+   assert.is_nil(run.warnings.equal_records)
+   list[2531] = list[2515] -- its twin is on the second page
+   run:live(run.api.now + 100000)
+   assert.matches("ascending order", run.warnings.equal_records)
+end)
+
+it("says that it cannot tell them apart if they have times, and the newest come first", function()
+   local list = { is_reversed = true }
+   for n = 1, 30 do list[n] = ('{"time":%d}'):format(1.7e9 + n - n % 2) end
+   local run = simulation.run_of_list({}, list, 10)
+   run:once()
    assert.matches("ascending order", run.warnings.equal_records)
 end)
 

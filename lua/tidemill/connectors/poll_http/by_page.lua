@@ -8,6 +8,7 @@ local cursor = require "tidemill.connectors.lua.cursor"
 local edits = require "tidemill.connectors.poll_http.edits"
 local identity = require "tidemill.connectors.poll_http.identity"
 local order = require "tidemill.connectors.poll_http.order"
+local states = require "tidemill.connectors.poll_http.states"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 local twins = require "tidemill.connectors.poll_http.twins"
 
@@ -72,7 +73,7 @@ M.items = identity.items
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[] matched
----@return "take"|"anew" verdict "anew" if the pass must begin again
+---@return "take"|"anew" verdict whether to take the page, or to begin the pass again
 function M.check(s, pass, page, items)
    local verdict = order.check(s, pass, page, items)
    if verdict == "take" then twins.review(s, pass, page, items) end
@@ -466,6 +467,15 @@ local function settle(s, pass, have_left)
    end
 end
 
+--- A pass has read the whole list.
+---@param s tidemill.PolledApi
+---@param pass tidemill.PagePass
+local function finish_whole_list(s, pass)
+   sweeps.note_whole(s)
+   states.forget(s, pass)
+   if pass.is_sweep then sweeps.finish(s, pass) end
+end
+
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.finish(s, pass)
@@ -477,9 +487,9 @@ function M.finish(s, pass)
    local have_left = s.api.order ~= "falling" and not pass.is_at_tip and have_records_left(s, pass)
    check_growth(s, pass, have_left)
    sweeps.check_end(s, pass)
-   sweeps.check_replaced(s, pass, have_left)
+   states.check_replaced(s, pass, have_left)
    s.must_look_back = have_left and not pass.is_whole
-   if not (pass.from or pass.is_over or pass.is_at_tip) then sweeps.finish(s, pass) end
+   if not (pass.from or pass.is_over or pass.is_at_tip) then finish_whole_list(s, pass) end
    twins.finish(s)
    if not pass.is_whole then return end
    if pass.ends_with_new and pass.has_met_known and not pass.is_over then -- it grows at its end

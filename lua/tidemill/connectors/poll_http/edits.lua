@@ -4,7 +4,6 @@
 --- `api.edits` says what a changed record does in this list: "move" to the newest end, or "stay".
 --- Until the list has shown either, a record that is in its old place counts as edited.
 local cursor = require "tidemill.connectors.lua.cursor"
-local digest = require "tidemill.connectors.lua.digest"
 local identity = require "tidemill.connectors.poll_http.identity"
 local scale = require "tidemill.connectors.poll_http.scale"
 
@@ -190,19 +189,6 @@ function M.review(s, pass, page, items)
    end
    if not api.edits and has_move(s, pass, page, items) then api.edits = "move" end
    pass_over_edits(s, items, count_editable(s, pass, items))
-end
-
---- Without a key, a changed record is a new one. Say so if it has an id, and seems only edited.
----@param s tidemill.PolledApi
----@param item tidemill.CursorItem that is given
-function M.warn_of_repeat(s, item)
-   local o, api = s.o, s.api
-   if o.key or o.repeats ~= nil or not (item.earlier and api.is_list) then return end
-   local has_versions = api.edits == "move" or api.has_shared_ids or s:is_feed()
-   if o.cursor then has_versions = not digest.is_of_creation(o.cursor) end
-   if has_versions or item.id:find("^ ") then return end
-   s.net.warn("repeated_records", "a record has changed, and comes again. To get each record "
-      .. 'once, write key = "id". If you want the changes, write repeats = false')
 end
 
 return M

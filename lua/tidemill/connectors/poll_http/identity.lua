@@ -101,15 +101,6 @@ function M.has_time(text)
    return false
 end
 
---- Whether a record is rather a state than an event, so that it is new if it returns to the list.
---- It has neither a key nor a time. With an id, that holds only for a list of one page.
----@param s tidemill.PolledApi
----@param item tidemill.CursorItem
----@return boolean
-function M.is_state(s, item)
-   return not (item.has_key or item.id and s.api.has_links or M.has_time(item.text))
-end
-
 --- How the records of a page are told apart. A record that has changed can be a new version if the
 --- list may be in the order of change, or keep all versions. Without a key it is one on the page
 --- that is polled.

@@ -1,5 +1,6 @@
 --- Finds out whether the oldest or the newest records come first, in a list whose places are opaque
 --- (by_page.lua). Ids and times may show that. Else it is where the list grows.
+local cursor = require "tidemill.connectors.lua.cursor"
 local places = require "tidemill.connectors.poll_http.places"
 local scale = require "tidemill.connectors.poll_http.scale"
 
@@ -22,7 +23,7 @@ local function turn(s, is_sure)
       api.census, api.is_counted = nil, nil
       c:filter(function() return false end)
       for _, known in ipairs(api.head) do
-         c:add { rank = "!", ms = 0, digest = known[1], version = known[2] }
+         c:add { rank = cursor.NO_RANK, ms = 0, digest = known[1], version = known[2] }
       end
    end
    for _, entry in ipairs(c.entries) do entry.place = "" end
@@ -202,7 +203,7 @@ end
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
 ---@param items tidemill.CursorItem[]
----@return "take"|"anew" verdict "anew" if the order has turned
+---@return "take"|"anew" verdict the pass begins again if it has read in the wrong order
 function M.check(s, pass, page, items)
    look_for_time(s, page)
    if s.api.order == "falling" then return turn_back(s) and "anew" or "take" end

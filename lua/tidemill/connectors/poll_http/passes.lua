@@ -6,10 +6,10 @@ local by_page = require "tidemill.connectors.poll_http.by_page"
 local by_value = require "tidemill.connectors.poll_http.by_value"
 local clocks = require "tidemill.connectors.poll_http.clocks"
 local cursor = require "tidemill.connectors.lua.cursor"
-local edits = require "tidemill.connectors.poll_http.edits"
 local json_text = require "tidemill.connectors.lua.json_text"
 local mill = require("tidemill.connectors.lua.shipped").mill
 local positions = require "tidemill.connectors.poll_http.positions"
+local repeats = require "tidemill.connectors.poll_http.repeats"
 local rests = require "tidemill.connectors.poll_http.rests"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local seams = require "tidemill.connectors.poll_http.seams"
@@ -61,8 +61,7 @@ local M = {}
 ---@field is_adopting boolean? the entries are from release 0.4.0
 ---@field has_key boolean? a record has had the field `key`
 ---@field is_heard boolean? in this poll
----@field has_said_twins boolean? since the start
----@field has_said_states boolean? since the start
+---@field said table<string, true> the doubts that are said only once after a start
 ---@field has_swept boolean? in this poll
 ---@field has_checked_room boolean? since the start (sweeps.lua)
 ---@field must_look_back boolean? the next pass is thorough
@@ -94,7 +93,7 @@ local EXPIRED = "the API refuses the stored page, so it looks for its last recor
 ---@return tidemill.PolledApi
 function M.open(o, net, stored)
    local s = setmetatable({
-      o = o, net = net, met = {}, new = {}, new_bytes = 0,
+      o = o, net = net, met = {}, said = {}, new = {}, new_bytes = 0,
       gone = setmetatable({}, WEAK_KEYS), doubted_edits = setmetatable({}, WEAK_KEYS),
       cleared = setmetatable({}, WEAK_KEYS),
    }, Polled)
@@ -112,6 +111,14 @@ function Polled:doubt(name, text, count)
    self.net.warn(name, text, count)
    self.net.notice(text)
    self.doubted_ms = self.net.now()
+end
+
+--- Say a doubt that holds for the whole list, once after each start.
+---@param name string
+---@param text string
+function Polled:doubt_once(name, text)
+   if not self.said[text] then self:doubt(name, text) end
+   self.said[text] = true
 end
 
 --- Say that the pages have shifted.
@@ -304,6 +311,17 @@ function Polled:check_circle(request)
    end
 end
 
+---@package
+---@param item tidemill.CursorItem matched
+---@param now number
+---@return boolean is_new
+function Polled:take_record(item, now)
+   if not item.entry then repeats.check(self, item) end
+   if not self.cursor:take(item, now) then return false end
+   self.new[#self.new + 1], self.new_bytes = item.text, self.new_bytes + #item.text
+   return true
+end
+
 --- Take the records of a page that was matched.
 ---@package
 ---@param page tidemill.PageAnswer
@@ -318,12 +336,9 @@ function Polled:take(page, items)
    local is_forgotten = self:way().forgotten(self, pass, items, page)
    for i, item in ipairs(items) do
       if item.entry and not item.entry.is_met then pass.has_met_known = true end
-      if not is_forgotten(i) and c:take(item, now) then
-         news, self.new[#self.new + 1] = news + 1, item.text
-         self.new_bytes = self.new_bytes + #item.text
-         edits.warn_of_repeat(self, item)
-      end
+      if not is_forgotten(i) and self:take_record(item, now) then news = news + 1 end
    end
+   repeats.shed(self)
    assert(c:shed(items, seams.size_of(pass)))
    pass.has_met_new, self.api.given = pass.has_met_new or news > 0, self.api.given + news
    reunion.note(self, items)
@@ -466,6 +481,7 @@ function Polled:finish()
    if self.needs_hearing then return end
    reunion.keep(self, pass)
    self:way().finish(self, pass)
+   repeats.finish(self)
    self.pass, self.is_adopting = nil, false
    if not c:finish(pass.is_whole and pass.began_ms or nil) then
       backlogs.warn_of_forgetting(self, pass)

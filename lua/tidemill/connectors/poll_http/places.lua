@@ -61,7 +61,7 @@ local function find_next(s)
    return found
 end
 
---- Mark the records of a page that are in front of one that was newer.
+--- Set `has_risen` in each known record that a more recent one follows on the page.
 ---@param items tidemill.CursorItem[] matched
 local function mark_inverted(items)
    local highest
@@ -137,16 +137,18 @@ function M.find_after(s, old, page)
    return is_listed
 end
 
---- Look for the text of an entry that the pass has left behind. The token of its page may have
---- expired; then the search begins at the first page.
+--- Look for the text of an entry on the pages before the current one. The search begins near its
+--- old place, or at the first page if the API no longer has that place.
 ---@param s tidemill.PolledApi
 ---@param old tidemill.CursorEntry
 ---@return boolean
 function M.find_behind(s, old)
    local function is_below(entry) return entry.rank < old.rank end
    local mark = s.api.order ~= "falling" and s.cursor:find(s.api.largest, is_below)
-   local is_listed = mark and M.find_after(s, old, answers.leading_to { page = mark.place })
-   if is_listed ~= nil and mark then return is_listed end
+   if mark then
+      local is_listed = M.find_after(s, old, answers.leading_to { page = mark.place })
+      if is_listed ~= nil then return is_listed end
+   end
    return M.find_after(s, old, answers.leading_to {}) == true
 end
 

@@ -22,10 +22,8 @@ local function adopt(s, old)
       s.api.order = "rising"
    end
    s.api.is_opaque, s.is_adopting = value and not rank, true
-   for _, hex in ipairs(old.seen) do
-      c:adopt(hex, s.o.key ~= nil, { rank = rank or value and "" or "!", place = rank and value },
-         s.net.now())
-   end
+   local mark = { rank = rank or value and "" or cursor.NO_RANK, place = rank and value }
+   for _, hex in ipairs(old.seen) do c:adopt(hex, s.o.key ~= nil, mark, s.net.now()) end
 end
 
 ---@param o table

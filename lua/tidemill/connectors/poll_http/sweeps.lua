@@ -4,6 +4,7 @@
 --- *sweep*. Of a longer list, a *census* counts the records that the position has forgotten, one
 --- page at a time. If there are more than were given, the source says so.
 local answers = require "tidemill.connectors.poll_http.answers"
+local repeats = require "tidemill.connectors.poll_http.repeats"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 
 local M = {}
@@ -19,7 +20,6 @@ local M = {}
 local POLLS_PER_PAGE, POLLS_PER_PAGE_BY_TIME = 2, 8 -- between two sweeps
 local POLLS_PER_CENSUS_PAGE = 8
 local PAGES_AT_START_MAX = 20 -- of a list by time
-local PAGES_TO_FOLLOW_MAX = 5
 local ENTRIES_TO_CLEAN = 1000
 
 ---@param s tidemill.PolledApi
@@ -53,74 +53,17 @@ function M.is_due(s, is_start)
    return math.abs(s.net.now() - api.swept_ms) >= pages * polls * s.o.every
 end
 
+--- A pass has read the whole list, so no sweep is due.
 ---@param s tidemill.PolledApi
----@return boolean
-local function has_unmet(s)
-   for _, entry in ipairs(s.cursor.entries) do
-      if not entry.is_met then return true end
-   end
-   return false
-end
+function M.note_whole(s) s.api.swept_ms, s.has_swept = s.net.now(), true end
 
---- Whether sweeps can follow each change of a list of states (identity.is_state) at once.
----@param s tidemill.PolledApi
----@return boolean
-local function can_follow(s)
-   local is_short = #s.cursor.entries <= PAGES_TO_FOLLOW_MAX * s.api.largest
-   return is_short and M.keeps_all(s)
-end
-
---- A state has left a list of several pages, and the position may not forget it in time.
----@param s tidemill.PolledApi
-function M.doubt_states(s)
-   if not s.api.has_links or s.has_said_states then return end
-   s.has_said_states = true
-   s:doubt("equal_records", "records without a key or a time leave a list of several pages, so one "
-      .. "that returns soon may be missed; set key, or write repeats = true")
-end
-
---- Forget the states that have left the list, so that they are new if they return. One sweep may
---- miss a record when pages shift, so it takes two. Those may meet twins in turn.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
-local function forget_states(s, pass)
-   local api, c, was_missing = s.api, s.cursor, s.api.is_missing_states
-   api.is_missing_states = api.has_states and M.keeps_all(s) and has_unmet(s) or nil
-   if not api.is_missing_states then return end
-   s.met.has_lost_states = true
-   local is_second = was_missing and pass.is_sweep
-   local met = {}
-   for _, entry in ipairs(c.entries) do met[entry.version] = met[entry.version] or entry.is_met end
-   c:filter(function(entry)
-      if entry.is_met or not api.has_links then return entry.is_met end
-      return not is_second or entry.rank >= (api.swept_rank or "") and not met[entry.version]
-   end)
-   if api.order == "falling" or not can_follow(s) then M.doubt_states(s) end
-   if can_follow(s) and has_unmet(s) then api.swept_ms, s.has_swept = nil, false end
-end
-
---- A state that has left the polled page may have been replaced by a new one. Sweeps find out.
----@param s tidemill.PolledApi
----@param pass tidemill.PagePass
----@param have_left boolean whether records have left the pages of the pass
-function M.check_replaced(s, pass, have_left)
-   if not (s.api.has_states and have_left and (pass.news or 0) > 0) or s:is_feed() then return end
-   if not can_follow(s) then return M.doubt_states(s) end
-   s.api.swept_ms = nil
-end
-
---- A pass has read the whole list. If room gets short, forget the records that two sweeps have not
---- met.
+--- A sweep has ended. If room gets short, forget the records that two sweeps have not met.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.finish(s, pass)
-   local c, api = s.cursor, s.api
-   api.swept_ms, s.has_swept = s.net.now(), true
-   forget_states(s, pass)
-   if not pass.is_sweep then return end
-   local last = api.swept_rank
-   if last and #c.entries > ENTRIES_TO_CLEAN then
-      c:filter(function(entry) return entry.is_met or entry.rank >= last end)
+   local api, last = s.api, s.api.swept_rank
+   if last and #s.cursor.entries > ENTRIES_TO_CLEAN then
+      repeats.drop(s, function(entry) return entry.is_met or entry.rank >= last end)
    end
    api.swept_rank = pass.first_rank
 end

@@ -3,8 +3,8 @@
 --- whose records have names, a twin is a return to an earlier version.
 local cursor = require "tidemill.connectors.lua.cursor"
 local echoes = require "tidemill.connectors.poll_http.echoes"
-local identity = require "tidemill.connectors.poll_http.identity"
 local places = require "tidemill.connectors.poll_http.places"
+local states = require "tidemill.connectors.poll_http.states"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
 
 local M = {}
@@ -81,8 +81,8 @@ local function is_earlier_text(item, renewed)
    return item.id ~= nil and (cursor.is_superseded(item.entry) or renewed[item.digest])
 end
 
---- Find the records of a feed that return to an earlier text: open, closed, open. Such a text is a
---- new version if it follows all known records, or if the pass has left its old place behind.
+--- A record of a feed may return to an earlier text: open, closed, open. Make that a new version if
+--- it comes after all known records, or if the pass has already read the earlier one.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -129,9 +129,9 @@ local function is_expected(s, pass, item)
    return false
 end
 
---- If the oldest come first: whether a shift has brought a record that the pass has left behind to
---- the beginning of a page. On the first page of a pass this is a guess. If it takes a twin for a
---- known record, the next pass from the floor finds that.
+--- If the oldest come first: whether a page begins with an earlier record because the pages have
+--- shifted. Else that is a twin. On the first page of a pass this is a guess, and the next pass
+--- from the floor finds a twin that it has missed.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param first tidemill.CursorItem of the page
@@ -193,17 +193,6 @@ local function check_risen(s, pass, page, items)
    end
 end
 
---- Whether a state may have left its place, and returned at the head.
----@param s tidemill.PolledApi
----@param items tidemill.CursorItem[]
----@return boolean
-local function has_risen_state(s, items)
-   for _, item in ipairs(s.api.has_states and not s.api.has_twins and items or NONE) do
-      if item.has_risen and item.entry and item.entry.rank ~= cursor.NO_RANK then return true end
-   end
-   return false
-end
-
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 ---@param page tidemill.PageAnswer
@@ -212,10 +201,9 @@ local function review_from_head(s, pass, page, items)
    align_from_head(s, pass, items)
    look_for_twins(s, items)
    check_risen(s, pass, page, items)
-   if has_risen_state(s, items) then sweeps.doubt_states(s) end
-   if not (s.api.has_twins and s.api.has_links) or s.has_said_twins then return end
-   s.has_said_twins = true
-   s:doubt("equal_records", "records have the same text, and the newest come first, so a new "
+   states.check_risen(s, items)
+   if not (s.api.has_twins and s.api.has_links) then return end
+   s:doubt_once("equal_records", "records have the same text, and the newest come first, so a new "
       .. "one may be taken for an old one; ask for ascending order in the url")
 end
 
@@ -247,7 +235,7 @@ end
 function M.review(s, pass, page, items)
    if s.o.cursor or not items[1] then return end
    if pass.is_seeking or pass.is_rereading then return echoes.skip(s, items) end
-   s.api.has_states = identity.is_state(s, items[1]) or nil
+   states.note(s, items[1])
    if places.has_names(s, items) then
       if not s:is_feed() then return end
       echoes.mark(s, page, items)
