@@ -58,7 +58,8 @@ it("reads a record that appears on an early page, but not one that has changed t
       list[15] = record(500 + 150 * step, 99)
       table.insert(list, 20, record(500 + 195 * step, 0))
       run:live(run.api.now + 2000000)
-      assert.same({ 42, list[20], {} }, { #run.records, run.records[42], run.warnings })
+      assert.same({ 42, list[20] }, { #run.records, run.records[42] })
+      assert.same({ edited_records = assert(run.warnings.edited_records) }, run.warnings)
    end
 end)
 

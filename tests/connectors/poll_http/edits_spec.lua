@@ -9,15 +9,20 @@ end)
 
 if os.getenv("EDIT_SEEDS") then return end
 
-it("a record that is edited in its place does not come again", function()
+it("a record that is edited in its place does not come again, and the job says so once", function()
    for _, is_reversed in ipairs { false, true } do
       local list = { is_reversed = is_reversed }
       local function record(id, at) return ('{"id":%d,"updated_at":%d}'):format(id, 1.7e9 + at) end
       for id = 1, 20 do list[id] = record(id, id % 3 == 0 and 50 or id) end
       local run = simulation.run_of_list({ key = "id" }, list, 5)
       run:once()
+      assert.same({}, run.warnings)
       list[17], list[20] = record(17, 60), record(20, 60)
       assert.equal("", run:once())
+      assert.matches('cursor = "updated_at"', run.warnings.edited_records)
+      run.warnings, list[19] = {}, record(19, 70)
+      assert.equal("", run:once())
+      assert.same({}, run.warnings)
    end
 end)
 

@@ -2,8 +2,8 @@
 -- simulated clock. POLL_SEEDS=1-1000 chooses the seeds; with one seed, it prints the requests.
 local simulation = require "tests.connectors.poll_http.simulation"
 
-local HARD_SEEDS = "299 335 434 578 664 776 812 826 997 1355 1670 1825 2581 2743 4822 5024 5850 "
-   .. "5920 6419"
+local HARD_SEEDS = "235 299 335 434 578 664 776 812 826 997 1355 1670 1825 2581 2743 4822 5024 "
+   .. "5850 5920 6419"
 
 it("each record comes once", function()
    simulation.check_seeds(os.getenv("POLL_SEEDS") or "1-20 " .. HARD_SEEDS, simulation.run)

@@ -86,7 +86,7 @@ end
 it("after an empty answer, it names two ways on, and both work", function()
    local count, warning = after_empty_answer {}
    assert.equal(50, count)
-   assert.matches('key = "id".*repeats = false', warning)
+   assert.matches('repeats = false.*key = "id"', warning)
    assert.same({ 0 }, { after_empty_answer { key = "id" } })
    assert.same({ 50 }, { after_empty_answer { repeats = false } })
 end)
@@ -118,9 +118,31 @@ local function after_stale_version(options)
    return #run.records - 9, run.warnings.repeated_records
 end
 
-it("an earlier time of change is never wanted, and a cursor passes over it", function()
-   for _, options in ipairs { { key = "id" }, { repeats = false } } do
-      assert.matches('cursor = "updated_at"', (select(2, after_stale_version(options))))
-   end
+it("in the order of change, it names the cursor that passes over a stale version", function()
+   assert.matches('cursor = "updated_at"', (select(2, after_stale_version { key = "id" })))
    assert.same({ 0 }, { after_stale_version { key = "id", cursor = "updated_at" } })
+   assert.same({ 2 }, { after_stale_version { repeats = false } })
+end)
+
+it("it names no cursor if a field changes without the time of change", function()
+   local list = {}
+   for id = 1, 8 do list[id] = ('{"id":%d,"updated_at":%d,"on":0}'):format(id, 1.7e9 + id) end
+   local run = simulation.run_of_list({}, list, 100)
+   for round = 0, 2 do
+      list[3] = list[3]:gsub('"on":%d', '"on":' .. round % 2)
+      run:once()
+   end
+   assert.matches('has returned.*key = "id"', run.warnings.repeated_records)
+end)
+
+it("a long page leaves room for the texts that have left it", function()
+   local list, left = {}, {}
+   for n = 1, 2400 do list[n] = ('{"id":%d}'):format(n) end
+   local run = simulation.run_of_list({}, list, 3000)
+   run:once()
+   for i = 1, 100 do left[i] = table.remove(list, 500) end
+   run:once()
+   table.insert(list, 500, left[1])
+   assert.equal(left[1], run:once())
+   assert.matches("has returned", run.warnings.repeated_records)
 end)

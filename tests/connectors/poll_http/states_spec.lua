@@ -66,3 +66,34 @@ it("a record with a nested time does not come again after an empty answer", func
    list[1] = record
    assert.equal("", run:once())
 end)
+
+it("a large number is no time, unless its name says so", function()
+   for field, count in pairs { ['"limit":2147483648'] = 3, ['"phone":"2125550123"'] = 3,
+      ['"ts":1700000000'] = 1, ['"firedAt":"1700000000000"'] = 1 } do
+      local list = {}
+      local run = simulation.run_of_list({}, list, 10)
+      for round = 1, 6 do
+         list[1] = round % 2 == 1 and ('{"alert":"disk","labels":{%s}}'):format(field) or nil
+         run:once()
+      end
+      assert.equal(count, #run.records, field)
+   end
+end)
+
+it("says so if a record returns with the same time, which may be that of its rule", function()
+   for _, count in ipairs { 5, 25 } do
+      local list, form = {}, '{"alert":"a%x","rule":{"created":"2024-01-01T00:00:00Z"}}'
+      for n = 1, count do list[n] = form:format(n * 7919 % 1009) end
+      local run = simulation.run_of_list({}, list, 10)
+      run:once()
+      local alert = table.remove(list, 3)
+      for _ = 1, 3 do run:once() end
+      assert.same({}, run.warnings)
+      table.insert(list, 3, alert)
+      assert.equal("", run:once())
+      assert.matches("repeats = true", run.warnings.equal_records)
+      run.warnings = {}
+      run:once()
+      assert.same({}, run.warnings)
+   end
+end)

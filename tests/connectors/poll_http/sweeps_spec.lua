@@ -57,3 +57,13 @@ it("sees the order of a long list in a key, a nested time, or a later page", fun
    local advice = warnings_of({ key = "id" }, with_time(FLAT, 2300)).unordered_pages
    assert.matches("missed; ask for an order by time", advice)
 end)
+
+it("empty answers do not make it forget a list", function()
+   local list = {}
+   local run = simulation.run_of_list({ key = "id" }, list, 100)
+   for _, count in ipairs { 1200, 0, 1200 } do
+      for n = 1, 1200 do list[n] = n <= count and ('{"id":%d}'):format(n) or nil end
+      run:live(run.api.now + 600000)
+   end
+   assert.equal(1200, #run.records)
+end)

@@ -472,6 +472,7 @@ end
 ---@param pass tidemill.PagePass
 local function finish_whole_list(s, pass)
    sweeps.note_whole(s)
+   states.note_absent(s)
    states.forget(s, pass)
    if pass.is_sweep then sweeps.finish(s, pass) end
 end

@@ -6,6 +6,7 @@ local answers = require "tidemill.connectors.poll_http.answers"
 local digest = require "tidemill.connectors.lua.digest"
 local json_text = require "tidemill.connectors.lua.json_text"
 local scale = require "tidemill.connectors.poll_http.scale"
+local versions = require "tidemill.connectors.poll_http.versions"
 local witnesses = require "tidemill.connectors.lua.witnesses"
 
 local M = {}
@@ -73,6 +74,7 @@ function M.begin(s, pass)
       pass.request.value = is_done and scale.step(from.place, 1) or from.place
    end
    pass.sent = pass.request.value
+   versions.begin(s, pass)
 end
 
 ---@param s tidemill.PolledApi
@@ -200,8 +202,12 @@ local function warn_of_disorder(s, pass, page, items, stray)
    local may_be_cut = s:may_be_cut(page)
    if not (stray or s.api.order == "mixed" and may_be_cut and items[1]) then return end
    local text = ("with %s=%s, the page goes from %s to %s, so records may be missed; check "
-      .. "parameter, and the API's order"):format(s.o.parameter or s.o.cursor, pass.sent or "",
+      .. "parameter, and the API's order"):format(s.o.parameter, pass.sent or "",
       items[1].place, items[#items].place)
+   if not s.o.parameter then
+      text = ("the list is not in the order of %s, so records may be missed; ask for that order "
+         .. "in the url"):format(s.o.cursor)
+   end
    if may_be_cut then return s:doubt("unordered_pages", text) end
    s.net.warn("unordered_pages", text)
 end
@@ -257,10 +263,6 @@ function M.forgotten(s, pass, items)
    end
 end
 
----@param item tidemill.CursorItem
----@return string key "" if the record has none
-local function key_of(item) return item.id:sub(1, -#item.salt - 2) end
-
 --- A pass that was resumed no longer knows where records were, so one more pass must confirm it.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
@@ -278,7 +280,7 @@ local function notice_moves(s, pass, items)
    pass.has_followed = pass.has_followed or pass.request.page ~= nil
    if needs_confirming(s, pass) then pass.is_shifted = true end
    for _, item in ipairs(items) do
-      local key = key_of(item)
+      local key = versions.key_of(item)
       if key ~= "" and pass.has_followed and (s.met[key] or item.rank) ~= item.rank then
          pass.is_shifted = true
       end
@@ -345,7 +347,7 @@ end
 ---@param item tidemill.CursorItem
 ---@return string?
 local function name_of(item)
-   return key_of(item) ~= "" and digest.of(key_of(item)) or item.version
+   return versions.key_of(item) ~= "" and digest.of(versions.key_of(item)) or item.version
 end
 
 --- Whether a page says that it is full, or has a usual limit.

@@ -5,6 +5,7 @@
 --- Until the list has shown either, a record that is in its old place counts as edited.
 local cursor = require "tidemill.connectors.lua.cursor"
 local identity = require "tidemill.connectors.poll_http.identity"
+local places = require "tidemill.connectors.poll_http.places"
 local scale = require "tidemill.connectors.poll_http.scale"
 
 local M = {}
@@ -149,14 +150,41 @@ local function count_editable(s, pass, items)
    return pass.backlog_ms and count_among_known(pass, items) or 0
 end
 
---- Say that an edit may have been a version.
+--- Say that an edit is not read.
 ---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem
 local function doubt_edit(s, item)
    local name = identity.find_change_time(s, item.text)
-   s.doubted_edits[item.earlier] = item.version
+   s.api.has_said_edits = true
    s:doubt("edited_records", ("a record has changed in its place, and is not read again. If you "
       .. "need each version, write cursor = %q, and start with --reread poll_http"):format(name))
+end
+
+--- A known record that was edited. If most have another text, that may only be an age in each; then
+--- the time of change must be later than the record's first reading.
+---@param items tidemill.CursorItem[]
+---@return tidemill.CursorItem?
+local function find_edit(items)
+   local changed, surplus = nil, 0
+   for _, item in ipairs(items) do
+      if item.entry and item.changed_at and places.namesake_of(item) then
+         if (scale.time(item.changed_at) or 0) > item.entry.ms then return item end
+         changed, surplus = item, surplus + 1
+      elseif item.entry then
+         surplus = surplus - 1
+      end
+   end
+   return surplus < 0 and changed or nil
+end
+
+--- Of the edits that are surely no versions, only the very first is reported: many jobs want each
+--- record once.
+---@param s tidemill.PolledApi
+---@param items tidemill.CursorItem[] of which those that are only edited have an entry
+local function doubt_first_edit(s, items)
+   if s.api.has_said_edits or s.api.edits == "move" then return end
+   local edited = find_edit(items)
+   if edited then doubt_edit(s, edited) end
 end
 
 ---@param s tidemill.PolledApi
@@ -167,10 +195,14 @@ local function pass_over_edits(s, items, count)
       local item = items[i]
       local is_version = s.api.edits == "move" and item.changed_at
       if may_be_edit(s, item) and not (item.entry or is_version) then
-         if not s.api.edits and is_undecided(s, item) then doubt_edit(s, item) end
+         if not s.api.edits and is_undecided(s, item) then
+            s.doubted_edits[item.earlier] = item.version
+            doubt_edit(s, item)
+         end
          item.entry = item.earlier
       end
    end
+   doubt_first_edit(s, items)
 end
 
 -- --- a page ---

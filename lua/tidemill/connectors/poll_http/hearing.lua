@@ -39,8 +39,9 @@ local ALL_PAGES_MAX = 10000 -- of a list that is short, or that a pass has just 
 local COUNT = witnesses.COUNT
 local ADOPTED = "adopted" -- in api.fickle, for a field; others that change have `true`
 
-local OTHER_DATA = "the last records that it has read have all changed, or are gone. If the server "
-   .. "has other data now, records are skipped; read it from the start with --reread poll_http"
+local OTHER_DATA = "the last records that it has read have all changed, or are gone. That is "
+   .. "harmless if they have expired, or the answer was stale. If the server has other data now, "
+   .. "records are skipped; only then, read it all again with --reread poll_http"
 
 -- --- the search ---
 

@@ -89,13 +89,15 @@ function M.keeps_versions(api)
    return api.has_shared_ids or api.has_links and not (api.has_end or api.was_one_page)
 end
 
---- Whether a record has a time, at any depth. Without one, the same text may well occur again.
+--- Whether a record has a time, at any depth. Without one, the same text may well occur again. A
+--- number may also be a size or a telephone number, so it needs the name of a time.
 ---@param text string
 ---@return boolean
 function M.has_time(text)
-   for _, pattern in ipairs { ':%s*"([^"]*)"', '"%s*:%s*([%d.]+)' } do
-      for value in text:gmatch(pattern) do
-         if scale.time(value) then return true end
+   for _, pattern in ipairs { '"([^"]*)"%s*:%s*"([^"]*)"', '"([^"]*)"%s*:%s*([%d.]+)' } do
+      for name, value in text:gmatch(pattern) do
+         local may_be_time = not tonumber(value) or scale.is_of_time(name)
+         if may_be_time and scale.time(value) then return true end
       end
    end
    return false

@@ -14,7 +14,9 @@ local rests = require "tidemill.connectors.poll_http.rests"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 local seams = require "tidemill.connectors.poll_http.seams"
 local shared_ids = require "tidemill.connectors.poll_http.shared_ids"
+local states = require "tidemill.connectors.poll_http.states"
 local sweeps = require "tidemill.connectors.poll_http.sweeps"
+local versions = require "tidemill.connectors.poll_http.versions"
 
 local M = {}
 
@@ -42,6 +44,8 @@ local M = {}
 ---@field has_lost_trail boolean?
 ---@field gap string? why a seam was not checked, until that is said
 ---@field clocks table<string, string>? the latest times when it began (clocks.lua)
+---@field unmet_top string? the highest rank when it began, until it has come to that (versions.lua)
+---@field has_versions boolean? it has given a record with a key and a time of change
 ---@field pages integer
 ---@field news integer? how many records it has given
 ---@field [string] any
@@ -56,6 +60,8 @@ local M = {}
 ---@field number integer of the last position that was given
 ---@field met table notes on this pass that need not be stored
 ---@field gone table<tidemill.CursorEntry, true> entries whose records have left their page
+---@field absences table<tidemill.CursorEntry, integer> how many whole passes have missed each
+---@field newest table<string, tidemill.CursorEntry> of each key (versions.lua)
 ---@field doubted_edits table<tidemill.CursorEntry, string> the versions that were warned of
 ---@field cleared table<tidemill.CursorEntry, string> the versions that are no other records
 ---@field is_adopting boolean? the entries are from release 0.4.0
@@ -83,7 +89,7 @@ local ROUNDS_PER_CHECK = 30
 local SWEEPS_PER_POLL_MAX = 2
 local DOUBT_MS = 600000 -- for how long `why` shows one
 local RETRY_MS = 60000
-local WEAK_KEYS = { __mode = "k" }
+local WEAK_KEYS, WEAK_VALUES = { __mode = "k" }, { __mode = "v" }
 local EXPIRED = "the API refuses the stored page, so it looks for its last records from the first "
    .. "page on; to save those requests, page by a cursor"
 
@@ -95,7 +101,8 @@ function M.open(o, net, stored)
    local s = setmetatable({
       o = o, net = net, met = {}, said = {}, new = {}, new_bytes = 0,
       gone = setmetatable({}, WEAK_KEYS), doubted_edits = setmetatable({}, WEAK_KEYS),
-      cleared = setmetatable({}, WEAK_KEYS),
+      cleared = setmetatable({}, WEAK_KEYS), absences = setmetatable({}, WEAK_KEYS),
+      newest = setmetatable({}, WEAK_VALUES),
    }, Polled)
    positions.restore(s, stored)
    return s
@@ -316,8 +323,10 @@ end
 ---@param now number
 ---@return boolean is_new
 function Polled:take_record(item, now)
-   if not item.entry then repeats.check(self, item) end
-   if not self.cursor:take(item, now) then return false end
+   if item.entry then states.check_known(self, item) else repeats.check(self, item) end
+   local is_new = self.cursor:take(item, now)
+   versions.note(self, item, is_new)
+   if not is_new then return false end
    self.new[#self.new + 1], self.new_bytes = item.text, self.new_bytes + #item.text
    return true
 end
@@ -338,8 +347,8 @@ function Polled:take(page, items)
       if item.entry and not item.entry.is_met then pass.has_met_known = true end
       if not is_forgotten(i) and self:take_record(item, now) then news = news + 1 end
    end
-   repeats.shed(self)
    assert(c:shed(items, seams.size_of(pass)))
+   repeats.shed(self, seams.size_of(pass))
    pass.has_met_new, self.api.given = pass.has_met_new or news > 0, self.api.given + news
    reunion.note(self, items)
    if pass.has_met_new and (self.api.order ~= "falling" or pass.is_first) then
@@ -402,14 +411,14 @@ function Polled:fetch()
    local items = way.items(self, page, pass.request)
    if not items then return self:make_opaque() end
    if seams.pass_over(self, pass, page, items) then return nil end
-   local warning, versions
-   items, warning, versions = self.cursor:examine(items, pass, function()
+   local warning, renamed
+   items, warning, renamed = self.cursor:examine(items, pass, function()
       net.pause(cursor.LOOK_MS)
       page = answers.ask(o, net, pass.request)
       return assert(way.items(self, page, pass.request), "the cursor has changed its form")
    end)
    if warning then net.warn("restless_fields", warning) end
-   if versions then seams.replace_versions(self, pass, versions) end
+   if renamed then seams.replace_versions(self, pass, renamed) end
    if self:has_misread(page, items) then return nil end
    self.needs_hearing = reunion.see(self, pass, items)
    if self.needs_hearing then return nil end
@@ -482,6 +491,7 @@ function Polled:finish()
    reunion.keep(self, pass)
    self:way().finish(self, pass)
    repeats.finish(self)
+   versions.finish(self, pass)
    self.pass, self.is_adopting = nil, false
    if not c:finish(pass.is_whole and pass.began_ms or nil) then
       backlogs.warn_of_forgetting(self, pass)

@@ -9,6 +9,8 @@ local M = {}
 local OFFSET = 1e15 -- makes negative numbers, and seconds before 1970, positive
 local DAY_S = 86400
 local ZONE_MS_MAX = 14 * 3600000
+local TIME_NAME_PARTS = { "time", "date", "stamp", "epoch", "clock", "start", "_seen_", "_since_",
+   "_when_", "_at_", "_on_", "_d?ts?_", "_[mun]s_", "[^s]ed_$" }
 local CLOCK = "^(%d%d%d%d%-%d%d%-%d%d)([T ])(%d%d:%d%d:%d%d)%.?(%d*)(.*)$"
 
 ---@param whole string digits
@@ -114,6 +116,17 @@ function M.is_id(name) return name:lower():find("^_?id$") ~= nil or name:find("%
 function M.is_of_change(name)
    name = name:lower():gsub("exchang", "")
    return (name:find("updat") or name:find("modif") or name:find("chang")) ~= nil
+end
+
+--- Whether a field's name suggests a time, such as `ts`, `firedAt` or `published`.
+---@param name string
+---@return boolean
+function M.is_of_time(name)
+   local words = "_" .. name:gsub("(%l)(%u)", "%1_%2"):lower():gsub("%W", "_") .. "_"
+   for _, part in ipairs(TIME_NAME_PARTS) do
+      if words:find(part) then return true end
+   end
+   return M.is_of_change(name) or digest.is_of_creation(name)
 end
 
 --- How often a list of ranks goes up, and down.

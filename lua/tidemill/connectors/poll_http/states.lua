@@ -42,6 +42,48 @@ local function doubt(s)
       .. "so one that returns soon may be missed; set key, or write repeats = true")
 end
 
+---@param s tidemill.PolledApi
+---@return table<string, boolean?> met whether the pass has met a text
+local function find_met(s)
+   local met = {}
+   for _, entry in ipairs(s.cursor.entries) do
+      met[entry.version] = met[entry.version] or entry.is_met
+   end
+   return met
+end
+
+--- Whether the records would be states, but for a time. That may be constant, as that of a rule.
+---@param s tidemill.PolledApi
+---@return boolean?
+local function may_hide_states(s)
+   local api = s.api
+   return not (s.o.key or s.o.cursor or api.has_states) and (api.is_nameless or not api.has_links)
+end
+
+--- A pass has read the whole list. Note the records that have left it, and may be states after all.
+---@param s tidemill.PolledApi
+function M.note_absent(s)
+   if not (may_hide_states(s) and has_unmet(s)) then return end
+   local met = find_met(s)
+   for _, entry in ipairs(s.cursor:sorted()) do
+      s.absences[entry] = not met[entry.version] and (s.absences[entry] or 0) + 1 or nil
+      if s.absences[entry] == 1 then repeats.note_left(s, entry) end
+   end
+end
+
+--- Say so if such a record has returned. One pass may have missed it because the pages shifted.
+---@param s tidemill.PolledApi
+---@param item tidemill.CursorItem that is known
+function M.check_known(s, item)
+   if not (may_hide_states(s) and repeats.take_back(s, item)) then return end
+   local may_have_slipped = s.api.has_links and s.absences[item.entry] == 1
+   s.absences[item.entry] = nil
+   if may_have_slipped then return end
+   s.net.warn("equal_records", "a record has left the list, and has returned with the same time, "
+      .. "so it is not read again. If that is a new event, write repeats = true; if an answer was "
+      .. "stale, set key or cursor")
+end
+
 --- A pass has read the whole list. Forget the states that have left it. One sweep may miss a record
 --- when pages shift, so it takes two. Those may meet twins in turn.
 ---@param s tidemill.PolledApi
@@ -51,11 +93,7 @@ function M.forget(s, pass)
    api.is_missing_states = api.has_states and sweeps.keeps_all(s) and has_unmet(s) or nil
    if not api.is_missing_states then return end
    s.met.has_lost_states = true
-   local is_second = was_missing and pass.is_sweep
-   local met = {}
-   for _, entry in ipairs(s.cursor.entries) do
-      met[entry.version] = met[entry.version] or entry.is_met
-   end
+   local is_second, met = was_missing and pass.is_sweep, find_met(s)
    repeats.drop(s, function(entry)
       if entry.is_met or not api.has_links then return entry.is_met end
       return not is_second or entry.rank >= (api.swept_rank or "") and not met[entry.version]

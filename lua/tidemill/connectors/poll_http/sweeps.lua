@@ -57,12 +57,13 @@ end
 ---@param s tidemill.PolledApi
 function M.note_whole(s) s.api.swept_ms, s.has_swept = s.net.now(), true end
 
---- A sweep has ended. If room gets short, forget the records that two sweeps have not met.
+--- A sweep has ended. If room gets short, forget the records that two sweeps have not met,
+--- unless the list is empty. That may be a mistake of the API.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.finish(s, pass)
    local api, last = s.api, s.api.swept_rank
-   if last and #s.cursor.entries > ENTRIES_TO_CLEAN then
+   if last and pass.previous and #s.cursor.entries > ENTRIES_TO_CLEAN then
       repeats.drop(s, function(entry) return entry.is_met or entry.rank >= last end)
    end
    api.swept_rank = pass.first_rank
