@@ -282,3 +282,24 @@ it("also if that ends a full page, unless its newest version follows", function(
       end
    end
 end)
+
+it("it names the time of change, also if the edited record has none yet", function()
+   local list, form = {}, '{"id":%d,"views":%d,"updated_at":%d}'
+   for id = 1, 20 do list[id] = form:format(id, 0, id == 5 and 0 or 1.7e9 + id * 7 % 23) end
+   local run = simulation.run_of_list({ key = "id" }, list, 100)
+   run:once()
+   list[5] = form:format(5, 1, 0)
+   run:once()
+   assert.matches('cursor = "updated_at"', run.warnings.edited_records)
+end)
+
+it("without a key or a time, it says that an edit on an early page is not read", function()
+   local list = {}
+   for id = 1, 35 do list[id] = ('{"id":%d,"stock":9}'):format(id) end
+   local run = simulation.run_of_list({}, list, 10)
+   run:live(run.api.now + 60000)
+   list[3] = '{"id":3,"stock":0}'
+   run:live(run.api.now + 1000000)
+   assert.equal(35, #run.records)
+   assert.matches("repeats = true", run.warnings.edited_records)
+end)

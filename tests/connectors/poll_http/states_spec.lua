@@ -69,7 +69,8 @@ end)
 
 it("a large number is no time, unless its name says so", function()
    for field, count in pairs { ['"limit":2147483648'] = 3, ['"phone":"2125550123"'] = 3,
-      ['"ts":1700000000'] = 1, ['"firedAt":"1700000000000"'] = 1 } do
+      ['"ts":1700000000'] = 1, ['"firedAt":"1700000000000"'] = 1, ['"closed":1700000000'] = 1,
+      ['"bytes_used":1700000000'] = 3 } do
       local list = {}
       local run = simulation.run_of_list({}, list, 10)
       for round = 1, 6 do
@@ -96,4 +97,14 @@ it("says so if a record returns with the same time, which may be that of its rul
       run:once()
       assert.same({}, run.warnings)
    end
+end)
+
+it("a status page with a constant time gives each answer, and no warning", function()
+   local up = 0
+   local run = simulation.new(simulation.played_api({}, function()
+      up = 1 - up
+      return ('{"up":%d,"started_at":"2024-01-01T00:00:00Z"}'):format(up)
+   end))
+   for _ = 1, 4 do run:once() end
+   assert.same({ 4, {} }, { #run.records, run.warnings })
 end)

@@ -67,3 +67,17 @@ it("empty answers do not make it forget a list", function()
    end
    assert.equal(1200, #run.records)
 end)
+
+it("the records of a list that was emptied make room for others", function()
+   local list = {}
+   local run = simulation.run_of_list({ key = "id" }, list, 100)
+   for round, count in ipairs { 1200, 0, 900 } do
+      for n = 1, 1200 do
+         list[n] = n <= count and ('{"id":"k%x"}'):format((round * 1e4 + n) * 7919 % 100003) or nil
+      end
+      run:live(run.api.now + 600000)
+   end
+   table.insert(list, 150, '{"id":"late"}')
+   run:live(run.api.now + 600000)
+   assert.equal(2101, #run.records)
+end)

@@ -51,3 +51,8 @@ it("it is reported also if the answer has the newest record", function()
    local run = run_of { { order(9, -2), newest }, { order(9, -3), newest } }
    assert.matches("event_time", run.warnings.stale_versions)
 end)
+
+it("a deleted record with a time in the future makes no answer look stale", function()
+   local run = run_of { { order(9, 86400) }, { order(10, 5) }, { order(10, 5), order(11, 15) } }
+   assert.same({ 11, nil }, { #run.records, run.warnings.stale_versions })
+end)

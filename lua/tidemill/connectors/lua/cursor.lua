@@ -26,6 +26,7 @@ local M = {}
 ---@field is_fixed boolean? a new text with a known id is no new version
 ---@field is_plain boolean? each new text is a new version, also in restless fields
 ---@field changed_at string? a time of change that is not in its id
+---@field change_field string? the name of that time
 ---@field may_be_twin boolean? an equal record on an earlier page may be another record
 ---@field keeps_earlier boolean? the earlier versions of the record may stay listed
 ---@field is_echo boolean? it was on the previous page too, and is not taken again

@@ -491,6 +491,7 @@ function M.finish(s, pass)
    states.check_replaced(s, pass, have_left)
    s.must_look_back = have_left and not pass.is_whole
    if not (pass.from or pass.is_over or pass.is_at_tip) then finish_whole_list(s, pass) end
+   sweeps.make_room(s)
    twins.finish(s)
    if not pass.is_whole then return end
    if pass.ends_with_new and pass.has_met_known and not pass.is_over then -- it grows at its end

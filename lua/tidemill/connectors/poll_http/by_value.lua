@@ -74,7 +74,7 @@ function M.begin(s, pass)
       pass.request.value = is_done and scale.step(from.place, 1) or from.place
    end
    pass.sent = pass.request.value
-   versions.begin(s, pass)
+   versions.begin(s, pass, is_past(s))
 end
 
 ---@param s tidemill.PolledApi

@@ -154,21 +154,31 @@ end
 ---@param s tidemill.PolledApi
 ---@param item tidemill.CursorItem
 local function doubt_edit(s, item)
-   local name = identity.find_change_time(s, item.text)
+   local advice = item.changed_at and ("write cursor = %q, and start with --reread poll_http")
+      :format(item.change_field) or "write repeats = true, which gives each answer whole"
    s.api.has_said_edits = true
-   s:doubt("edited_records", ("a record has changed in its place, and is not read again. If you "
-      .. "need each version, write cursor = %q, and start with --reread poll_http"):format(name))
+   s:doubt("edited_records", "a record has changed in its place, and is not read again. If you "
+      .. "need each version, " .. advice)
 end
 
---- A known record that was edited. If most have another text, that may only be an age in each; then
---- the time of change must be later than the record's first reading.
+--- Whether a record counts as known, but has another text. With a key, only one with a time of
+--- change is of interest.
+---@param item tidemill.CursorItem
+---@return boolean
+local function is_edited(item)
+   if not (item.id and item.entry) or item.is_echo then return false end
+   return (item.changed_at ~= nil or not item.has_key) and places.namesake_of(item) ~= nil
+end
+
+--- A record that was edited. If most records have another text, that may only be an age; then its
+--- time of change must be later than its first reading.
 ---@param items tidemill.CursorItem[]
 ---@return tidemill.CursorItem?
 local function find_edit(items)
    local changed, surplus = nil, 0
    for _, item in ipairs(items) do
-      if item.entry and item.changed_at and places.namesake_of(item) then
-         if (scale.time(item.changed_at) or 0) > item.entry.ms then return item end
+      if is_edited(item) then
+         if (scale.time(item.changed_at or "") or 0) > item.entry.ms then return item end
          changed, surplus = item, surplus + 1
       elseif item.entry then
          surplus = surplus - 1

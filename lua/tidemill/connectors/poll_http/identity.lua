@@ -29,7 +29,7 @@ end
 ---@param s tidemill.PolledApi
 ---@param text string
 ---@return string?
-function M.find_change_time(s, text)
+local function find_change_time(s, text)
    local asked, found, best = asked_order(s.o.url), s.api.moves_by, nil
    for name, json in pairs(json_text.members(text)) do
       local class = name:lower() == asked and 0 or name:lower():find("chang") and 2 or 1
@@ -112,7 +112,7 @@ end
 ---@return table rules changed_at, has_versions, keeps_versions and is_polled
 local function rules_of(s, page, request)
    if s.o.cursor then return {} end
-   local api, changed_at = s.api, M.find_change_time(s, page.records[1] or "")
+   local api, changed_at = s.api, find_change_time(s, page.records[1] or "")
    local is_polled = not page.next
    learn_habits(s, page.records, changed_at)
    if api.order == "falling" then is_polled = not request.page end
@@ -137,6 +137,7 @@ local function item_of(s, rules, text, value)
    if name then
       item.id = name .. " " .. value
       item.changed_at = rules.changed_at and json_text.scalar(text, rules.changed_at)
+      item.change_field = rules.changed_at
       item.keeps_earlier = rules.keeps_versions
       item.may_be_twin = s.api.has_shared_ids and s.api.order ~= "falling"
       item.is_fixed = not (rules.has_versions or item.is_plain)

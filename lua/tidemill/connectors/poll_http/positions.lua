@@ -48,7 +48,7 @@ local function summarize(s)
    return mill.json.encode { c.floor and c.floor.place or "", is_settled, s.pass ~= nil,
       api.order or "", api.tip or "", api.stuck_at or "", api.is_list or false, api.head ~= nil,
       api.census and api.census.request or false, api.first_page ~= nil, api.edits or "",
-      #c.entries, mill.pick(api, "left", "has_said_edits") }
+      #c.entries, mill.pick(api, "left", "has_said_edits", "emptied_rank") }
 end
 
 --- An old version of a record is known only by its text, which another query may change.

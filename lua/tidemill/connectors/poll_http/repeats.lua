@@ -5,7 +5,6 @@
 --- last ones: `api.leaving` those of this pass, and `api.left` those of earlier passes.
 local cursor = require "tidemill.connectors.lua.cursor"
 local digest = require "tidemill.connectors.lua.digest"
-local identity = require "tidemill.connectors.poll_http.identity"
 
 local M = {}
 
@@ -70,7 +69,7 @@ local function explain_return(s, item)
       .. "stale. If you want each change that the answers show, write repeats = false"
    if item.changed_at and s.api.edits == "move" then
       return text .. (". To get each version once, write cursor = %q, and start with --reread "
-         .. "poll_http"):format(identity.find_change_time(s, item.text))
+         .. "poll_http"):format(item.change_field)
    end
    if s.o.key then return text end
    return text .. ". To get each record once, without its changes, "

@@ -10,7 +10,7 @@ local OFFSET = 1e15 -- makes negative numbers, and seconds before 1970, positive
 local DAY_S = 86400
 local ZONE_MS_MAX = 14 * 3600000
 local TIME_NAME_PARTS = { "time", "date", "stamp", "epoch", "clock", "start", "_seen_", "_since_",
-   "_when_", "_at_", "_on_", "_d?ts?_", "_[mun]s_", "[^s]ed_$" }
+   "_when_", "_at_", "_on_", "_d?ts?_", "_[mun]s_", "ed_$", "expir", "_sent_", "^_last_" }
 local CLOCK = "^(%d%d%d%d%-%d%d%-%d%d)([T ])(%d%d:%d%d:%d%d)%.?(%d*)(.*)$"
 
 ---@param whole string digits
@@ -123,6 +123,7 @@ end
 ---@return boolean
 function M.is_of_time(name)
    local words = "_" .. name:gsub("(%l)(%u)", "%1_%2"):lower():gsub("%W", "_") .. "_"
+   if words:find("_used_$") and not words:find("^_last_") then return false end
    for _, part in ipairs(TIME_NAME_PARTS) do
       if words:find(part) then return true end
    end

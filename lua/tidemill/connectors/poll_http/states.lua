@@ -57,7 +57,8 @@ end
 ---@return boolean?
 local function may_hide_states(s)
    local api = s.api
-   return not (s.o.key or s.o.cursor or api.has_states) and (api.is_nameless or not api.has_links)
+   if s.o.key or s.o.cursor or api.has_states then return false end
+   return api.is_list and (api.is_nameless or not api.has_links)
 end
 
 --- A pass has read the whole list. Note the records that have left it, and may be states after all.

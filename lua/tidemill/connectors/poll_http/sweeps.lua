@@ -4,6 +4,7 @@
 --- *sweep*. Of a longer list, a *census* counts the records that the position has forgotten, one
 --- page at a time. If there are more than were given, the source says so.
 local answers = require "tidemill.connectors.poll_http.answers"
+local cursor = require "tidemill.connectors.lua.cursor"
 local repeats = require "tidemill.connectors.poll_http.repeats"
 local reunion = require "tidemill.connectors.poll_http.reunion"
 
@@ -57,16 +58,36 @@ end
 ---@param s tidemill.PolledApi
 function M.note_whole(s) s.api.swept_ms, s.has_swept = s.net.now(), true end
 
---- A sweep has ended. If room gets short, forget the records that two sweeps have not met,
---- unless the list is empty. That may be a mistake of the API.
+--- Forget the records that no pass has met since a rank was given.
+---@param s tidemill.PolledApi
+---@param rank string
+local function clean(s, rank)
+   repeats.drop(s, function(entry) return entry.is_met or entry.rank >= rank end)
+end
+
+--- A sweep has ended. If room gets short, forget the records that two sweeps have not met. An empty
+--- list may be a mistake of the API, so then they stay until others need their room.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
 function M.finish(s, pass)
-   local api, last = s.api, s.api.swept_rank
-   if last and pass.previous and #s.cursor.entries > ENTRIES_TO_CLEAN then
-      repeats.drop(s, function(entry) return entry.is_met or entry.rank >= last end)
-   end
+   local api = s.api
+   local last = #s.cursor.entries > ENTRIES_TO_CLEAN and api.swept_rank or nil
    api.swept_rank = pass.first_rank
+   if not pass.previous then
+      api.emptied_rank = api.emptied_rank or last and pass.first_rank
+      return
+   end
+   api.emptied_rank = nil
+   if last then clean(s, last) end
+end
+
+--- Call this at the end of each pass, before the cursor forgets its oldest entries.
+---@param s tidemill.PolledApi
+function M.make_room(s)
+   local api = s.api
+   if not api.emptied_rank or #s.cursor.entries <= cursor.ENTRIES_BETWEEN_PASSES then return end
+   clean(s, api.emptied_rank)
+   api.emptied_rank = nil
 end
 
 --- If a pass has found only empty pages where records were, the list has become shorter. Its new

@@ -16,9 +16,10 @@ end
 --- A pass begins.
 ---@param s tidemill.PolledApi
 ---@param pass tidemill.PagePass
-function M.begin(s, pass)
-   local entries = s.cursor:sorted()
-   pass.unmet_top = entries[1] and entries[#entries].rank
+---@param is_past fun(entry: tidemill.CursorEntry): boolean
+function M.begin(s, pass, is_past)
+   local top = s.o.key and s.cursor:find(0, is_past)
+   pass.unmet_top = top and top.rank
 end
 
 --- The cursor has taken a record.
