@@ -171,7 +171,8 @@ static int rows_folder(lua_State *L)
 
 static int give_way(lua_State *L)
 {
-    priority_watch_threads(lua_toboolean(L, 1) != 0);
+    priority_give_way();
+    priority_leave_cores(lua_toboolean(L, 1) != 0);
     return 0;
 }
 

@@ -11,7 +11,7 @@
  *     rows_folder(data, linked)  ->  files as above and a folder, or nil and a message
  *         The folder is empty, or has links to the files of the folder `linked`.
  *     snapshot(data), tail(data, ...)      see attach/snapshot.h and attach/tail.h
- *     give_way(is_on)                      see priority_watch_threads (change/fork/priority.h)
+ *     give_way(is_on)                      to the job, during an entry (change/fork/priority.h)
  *     exact_json(msgpack)  ->  JSON, as an import of state reads it
  *     run_command(words)  ->  exit code
  *         This program as a child, on the same terminal. Ctrl-C ends only the child.

@@ -357,16 +357,16 @@ def test_reading_shows_progress_and_leaves_nothing_behind(place):
 def test_a_long_question_gives_way_to_the_job(place):
     def has_lowered_thread():
         with contextlib.suppress(ProcessLookupError):
-            return any(os.getpriority(os.PRIO_PROCESS, int(thread)) == min(os.nice(0) + 10, 19)
+            return any(os.getpriority(os.PRIO_PROCESS, int(thread)) == max(os.nice(0), 5)
                        for thread in os.listdir(f"/proc/{pid}/task"))
 
     job = SteppedJob(place, SLOW, 'deadline = "1h"').start()
     job.feed(sales(1, 1))
-    pid = place.start("attach", "job", "-e", 'state("slow"):count()',
-                      env={"TIDEMILL_FORK_SHARE_MS": "250"}).process.pid
+    pid = place.start("attach", "job", "-e", 'state("slow"):count()').process.pid
     wait_until(has_lowered_thread, "the priority is lowered")
     check_equal(os.sched_getscheduler(pid), os.sched_getscheduler(0), "the main thread's class")
-    check_equal(len(os.sched_getaffinity(pid)), (len(os.sched_getaffinity(0)) + 1) // 2, "its cores")
+    half = (len(os.sched_getaffinity(0)) + 1) // 2
+    wait_until(lambda: len(os.sched_getaffinity(pid)) == half, "it leaves half of the cores")
 
 
 @pytest.mark.gate

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/tree.h"
 #include "change/fork/forked_batch.h"
+#include "change/fork/priority.h"
 #include "job/past/past.h"
 #include "pipeline/receive/process.h"
 #include "pipeline/script/story/story_events.h"
@@ -91,7 +92,9 @@ static int open_fork(struct forked *f, struct slice bytes, struct error *e)
         .received = arena_text(&f->arena, received),
         .scratch = arena_text(&f->arena, scratch),
     };
-    f->gives_way = !start->is_job_running;
+    if (start->is_job_running) {
+        priority_give_way();
+    }
     journal_reader_open(&f->journal, start->links, start->checkpoint + 1);
     data_folder_init(&f->data, start->own);
     OWNED char *story = text_format("%s-story", start->own);

@@ -1,7 +1,5 @@
 #include "change/fork/forked_drive.h"
 
-#include "change/fork/priority.h"
-
 static void notify(void *context)
 {
     struct forked *f = context;
@@ -81,7 +79,6 @@ int forked_drive(struct forked *f, struct error *e)
             while (sem_trywait(&f->wake) == 0) {
             }
         }
-        f->gives_way = f->gives_way || priority_lower_when_due();
     }
     *e = f->error;
     return e->code;

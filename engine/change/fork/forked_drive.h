@@ -21,7 +21,6 @@ struct forked {
     struct wire_reader orders;
     struct forked_out out;
     int64_t flushed_us;
-    bool gives_way; /* the priority is lowered already, or no job runs */
 
     struct data_folder data;
     struct source_recorded sources;

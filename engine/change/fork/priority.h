@@ -1,9 +1,8 @@
 /*
- * A fork lowers its priority, to give way to the job beside it.
+ * Work beside a running job, in a fork or at the prompt, lets the job come first.
  *
- * It does so only after a short while: on a busy machine the lowest priority gets almost no time,
- * and a small span should not take long there. TIDEMILL_FORK_SHARE_MS sets the processor time that
- * the fork may use before.
+ * It runs at a nice value of 5. Where it competes with another thread, it gets a quarter of the
+ * processor (sched(7)), so it also ends on a machine that is never idle.
  *
  * @thread the main thread
  */
@@ -12,16 +11,13 @@
 #include <stdbool.h>
 
 /**
- * If the process has used that much processor time, give all its threads the lowest priority for
- * the processor and the disk. Threads that start later inherit the priority.
- * @return whether the priority was lowered
+ * Lower the priority of this process for the processor and the disk, unless it is lower already.
+ * Later threads and child processes inherit it. Only root could raise it again.
  */
-bool priority_lower_when_due(void);
+void priority_give_way(void);
 
 /**
- * The same for a prompt: while this is on, and after that time, threads are lowered as they
- * appear. The main thread keeps its priority, because only root could raise it again. Somebody
- * waits for the answer, so on a busy machine the threads only get a higher nice value.
- * They all use at most half of the cores, rounded up.
+ * While this is on, the calling thread and the threads that it starts use half of its cores,
+ * rounded up. A job's threads wake more slowly if no core is idle, whatever the priorities are.
  */
-void priority_watch_threads(bool is_on);
+void priority_leave_cores(bool is_on);

@@ -1,13 +1,10 @@
-/* Goal: a fork lowers all its threads, but not before it has used its share of the processor.
- * Method: a child process with a second thread, for the lowest priority cannot be given back. */
+/* Goal: work beside a job lowers all its threads, but keeps a share of a busy processor.
+ * Method: a child process with a second thread, because a priority cannot be raised again. */
 #include <sched.h>
-#include <stdlib.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "base/thread.h"
 #include "change/fork/priority.h"
 #include "testing.h"
@@ -16,52 +13,47 @@ static _Atomic pid_t other;
 
 static void *sleep_for_ever(void *context)
 {
-    other = (pid_t)syscall(SYS_gettid);
+    other = thread_id();
     pause();
     return context;
 }
 
-static int child(void)
+static int give_way_twice(void)
 {
     pthread_t thread;
-    setenv("TIDEMILL_FORK_SHARE_MS", "250", 1);
-    if (priority_lower_when_due()) {
-        return 1;
-    }
-    thread_start(&thread, sleep_for_ever, NULL);
-    while (other == 0 || !priority_lower_when_due()) {
-    }
-    return sched_getscheduler(0) == SCHED_IDLE && sched_getscheduler(other) == SCHED_IDLE ? 0 : 2;
-}
-
-static void *spin(void *context)
-{
-    while (context == NULL) {
-        other = (pid_t)syscall(SYS_gettid);
-    }
-    return context;
-}
-
-/* The main thread keeps the only processor busy. */
-static int busy_prompt(void)
-{
-    pthread_t thread;
-    cpu_set_t one;
-    CPU_ZERO(&one);
-    CPU_SET((size_t)sched_getcpu(), &one);
     int policy = sched_getscheduler(0);
     int own = getpriority(PRIO_PROCESS, 0);
-    if (own > 9 || sched_setaffinity(0, sizeof one, &one) != 0) {
-        return 0; /* no room below this process */
+    int wanted = own > 5 ? own : 5;
+    thread_start(&thread, sleep_for_ever, NULL);
+    while (other == 0) {
+        sched_yield();
     }
-    setenv("TIDEMILL_FORK_SHARE_MS", "0", 1);
-    thread_start(&thread, spin, NULL);
-    priority_watch_threads(true);
-    int64_t end_us = clock_elapsed_us() + 700000;
-    while (sched_getscheduler(other) == policy &&
-           (clock_elapsed_us() < end_us || getpriority(PRIO_PROCESS, (id_t)other) == own)) {
-    }
-    return sched_getscheduler(other) != policy;
+    priority_give_way();
+    priority_give_way(); /* as a fork of the prompt does */
+    return getpriority(PRIO_PROCESS, 0) != wanted ||
+           getpriority(PRIO_PROCESS, (id_t)other) != wanted || sched_getscheduler(0) != policy ||
+           sched_getscheduler(other) != policy;
+}
+
+static int begin_lower(void)
+{
+    return setpriority(PRIO_PROCESS, 0, 19) != 0 || give_way_twice();
+}
+
+static int count_cores(void)
+{
+    cpu_set_t cores;
+    return sched_getaffinity(0, sizeof cores, &cores) == 0 ? CPU_COUNT(&cores) : -1;
+}
+
+static int leave_cores(void)
+{
+    int all = count_cores();
+    priority_leave_cores(true);
+    priority_leave_cores(true);
+    int half = count_cores();
+    priority_leave_cores(false);
+    return half != (all + 1) / 2 || count_cores() != all;
 }
 
 static void run_in_child(int (*work)(void))
@@ -75,22 +67,29 @@ static void run_in_child(int (*work)(void))
     assert_int_equal(status, 0);
 }
 
-static void all_threads_give_way_after_a_while(void **state)
+static void all_threads_give_way_once_and_keep_their_class(void **state)
 {
     (void)state;
-    run_in_child(child);
+    run_in_child(give_way_twice);
 }
 
-static void a_prompt_keeps_a_share_of_a_busy_processor(void **state)
+static void a_lower_priority_stays(void **state)
 {
     (void)state;
-    run_in_child(busy_prompt);
+    run_in_child(begin_lower);
+}
+
+static void half_of_the_cores_are_left_and_taken_back(void **state)
+{
+    (void)state;
+    run_in_child(leave_cores);
 }
 
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_threads_give_way_after_a_while),
-        cmocka_unit_test(a_prompt_keeps_a_share_of_a_busy_processor)};
+        cmocka_unit_test(all_threads_give_way_once_and_keep_their_class),
+        cmocka_unit_test(a_lower_priority_stays),
+        cmocka_unit_test(half_of_the_cores_are_left_and_taken_back)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
