@@ -659,6 +659,13 @@ bool agreement_is_draining(const struct agreement *a)
     return a != NULL && (vote_is_draining(&a->vote) || a->cut.is_open);
 }
 
+bool agreement_needs_epochs(const struct agreement *a)
+{
+    return a != NULL &&
+           (agreement_is_draining(a) || (vote_is_on_probation(&a->vote.current) &&
+                                         a->progress.has_begun && a->progress.said.started == 0));
+}
+
 bool agreement_is_waiting(const struct agreement *a)
 {
     return a != NULL && a->is_waiting;

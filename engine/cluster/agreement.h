@@ -115,5 +115,7 @@ bool agreement_has_ended(const struct agreement *a);
  * @param a  may be NULL
  */
 bool agreement_is_draining(const struct agreement *a);
+/** Whether a reload waits for this instance's epochs: to drain, or to vote STARTED. NULL: no. */
+bool agreement_needs_epochs(const struct agreement *a);
 /** Whether epochs wait until a script is accepted or refused. @param a  may be NULL */
 bool agreement_is_waiting(const struct agreement *a);

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "change/fork/report.h"
+#include "runtime/control/waiting.h"
 #include "runtime/run/log_writer.h"
 #include "runtime/run/terminal.h"
 
@@ -25,7 +26,9 @@ static atomic_int received;
 static atomic_bool is_stopped;
 static struct {
     bool is_wanted;
+    bool is_live; /* standard error is a terminal */
     int64_t due_us;
+    struct waiting logged;            /* without a terminal */
     struct comparison_progress first; /* of the current step */
     int64_t first_us;
 } line;
@@ -60,13 +63,20 @@ void comparing_end(void)
 
 bool comparing_is_due(void)
 {
-    return line.is_wanted && clock_elapsed_us() >= line.due_us;
+    int64_t now_us = clock_elapsed_us();
+    return line.is_wanted &&
+           (line.is_live ? now_us >= line.due_us : waiting_is_due(&line.logged, now_us));
 }
 
 void comparing_show(struct slice text)
 {
-    log_show_status(text);
-    line.due_us = clock_elapsed_us() + NEXT_LINE_US;
+    if (line.is_live) {
+        log_show_status(text);
+        line.due_us = clock_elapsed_us() + NEXT_LINE_US;
+    } else {
+        log_info("%.*s", (int)text.size, text.data);
+        waiting_put_off(&line.logged, clock_elapsed_us());
+    }
 }
 
 void comparing_add_time(struct buffer *b, int64_t ms)
@@ -98,7 +108,7 @@ static int on_progress(void *context, const struct comparison_progress *p, struc
         line.first = *p;
         line.first_us = clock_elapsed_us();
     }
-    if (comparing_is_due()) {
+    if ((line.is_live || p->done > 0 || p->all > 0) && comparing_is_due()) {
         OWNED_BUFFER text = {.max = LINE_BYTES};
         (void)!buffer_append_text(&text, steps[p->step]);
         buffer_append_count(&text, p->done);
@@ -125,7 +135,9 @@ struct comparison_watcher comparing_begin(bool shows_progress)
             (void)sigaction(signals[i], &action, NULL);
         }
     }
-    line.is_wanted = shows_progress && isatty(STDERR_FILENO) == 1;
+    line.is_wanted = shows_progress;
+    line.is_live = isatty(STDERR_FILENO) == 1;
+    line.logged = waiting_begin(clock_elapsed_us());
     line.due_us = clock_elapsed_us() + FIRST_LINE_US;
     return (struct comparison_watcher){.progress = on_progress};
 }

@@ -1,5 +1,5 @@
 /*
- * Shared code of the commands that run the past again: a line of progress on a terminal, signals
+ * Shared code of the commands that run the past again: a line of progress, signals
  * that end the work in good order, and the report on standard output.
  *
  * @thread the main thread
@@ -12,7 +12,8 @@
 #include "change/fork/comparison.h"
 
 /** From now on SIGINT, SIGTERM and SIGHUP only make the watcher return MILL_ESTOPPED, and a call
- *  that waits fail with EINTR. @param shows_progress  on standard error, if that is a terminal */
+ *  that waits fail with EINTR. @param shows_progress  on standard error: a terminal gets a
+ *  status line, a file or pipe gets a line now and then (runtime/control/waiting.h) */
 struct comparison_watcher comparing_begin(bool shows_progress);
 /** @return 0, or MILL_ESTOPPED: a signal has come */
 int comparing_check(struct error *e);

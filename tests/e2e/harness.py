@@ -26,8 +26,8 @@ DEADLINE_SLOW_S = 90 * 60
 socket.setdefaulttimeout(TIMEOUT_S)  # a peer that never comes must not hold a test for ever
 # Neither the machine's services nor the jobs of other tests are found by their names.
 os.environ["TIDEMILL_SERVICES"] = "/nonexistent"
-# The tests leave no processor idle, so a fork at the lowest priority would hardly move.
-os.environ["TIDEMILL_FORK_SHARE_MS"] = str(DEADLINE_SLOW_S * 1000)
+# What a command prints must not depend on how busy the machine is.
+os.environ["TIDEMILL_WAIT_NOTICE_MS"] = str(DEADLINE_SLOW_S * 1000)
 os.umask(0o022)  # servers and containers run as other users, and must read what is written for them
 ONLY_PRESET = os.environ.get("TIDEMILL_TEST_PRESET")  # this build takes the place of all others
 

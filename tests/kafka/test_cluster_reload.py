@@ -8,6 +8,7 @@ import pytest
 import broker
 from fleet import Fleet, version
 from harness import DEBUG, check
+from instances import Counting
 
 SEEN = 'words:update_state_by_key(function() return 1 end):named("seen"):print(1)\nreturn job'
 
@@ -137,3 +138,16 @@ def test_a_cluster_whose_script_cannot_run_takes_an_adopted_one(place):
         fleet.start("a", "--adopt", "a/job.lua", script=version(1)).wait_for_text("without a vote")
         fleet.wait_for_shares("a")
         fleet.finish()
+
+
+def test_a_cluster_reloads_without_waiting_for_a_long_interval(place):
+    job = Counting(place, broker.shared())
+    place.write("job.lua", (place / "job.lua").read_text().replace('"100ms"', '"24h"'))
+    job.start("a")
+    job.start("b")
+    job.wait_for_shares()
+    job.send()
+    place.append("job.lua", "-- edited\n")
+    place.run("reload", "--data", "a").exits(0)
+    job.running["b"].wait_for_text("reloaded")
+    job.check()

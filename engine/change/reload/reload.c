@@ -606,6 +606,7 @@ static void on_comparable(void *context)
     }
     if ((is_early && !agreement_is_waiting(r->agreement)) || r->data.store == NULL ||
         lacks_states(x)) {
+        runner_hurry(x->runner);
         run_in_background(x, wait_a_little, on_comparable);
         return;
     }

@@ -195,6 +195,8 @@ void driver_work(struct driver *d);
 void driver_worked(struct driver *d);
 /** The time of callbacks.wake_at has come, or the caller wants the epoch cut early. */
 void driver_wake(struct driver *d);
+/** Tell the driver whether a command waits for the running epoch to end (timing_hurry). */
+void driver_hurry(struct driver *d, bool is_wanted);
 /**
  * Make the running epoch the last one. With --once, drop the epoch unless it is being committed. It
  * is also dropped if a stage's server is down, or has not answered after some seconds.

@@ -40,6 +40,8 @@ static void set_times(struct driver *d)
         driver_look_at_clock(d);
     }
     job_clock_begin(clock, &pace, &d->last, &d->epoch);
+    d->epoch.time_ms =
+        timing_batch_time(&d->timing, d->last.time_ms, d->epoch.time_ms, clock->now_ms);
     d->clock.fixed_ms = clock->now_ms;
     d->timing.clocked_us = clock_elapsed(&d->clock);
     d->timing.doubted_ms = clock->doubted_ms;

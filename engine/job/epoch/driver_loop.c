@@ -26,6 +26,7 @@ static void on_committed(struct driver *d)
     epoch_note(&d->last, &d->epoch, !c->is_unstored);
     d->rerun = (struct rerun){.strikes = d->rerun.strikes};
     d->sources = DRIVER_SOURCES_READ;
+    d->timing.has_rest = d->timing.is_short || (d->timing.has_rest && c->retry.is_on);
     d->epochs_run++;
     d->total_records += c->record.records;
     struct epoch_report report = {
@@ -321,6 +322,16 @@ void driver_wake(struct driver *d)
         driver_cut(d);
     }
     driver_on(d);
+}
+
+void driver_hurry(struct driver *d, bool is_wanted)
+{
+    bool takes_input = d->status == DRIVER_RUNNING && d->epoch.phase == EPOCH_FILLING;
+    if (!is_wanted) {
+        d->timing.wanted_us = 0;
+    } else if (takes_input && driver_cuts_by_time(d) && timing_hurry(&d->timing, &d->clock)) {
+        d->callbacks.wake_at(d->callbacks.context, d->timing.due_us);
+    }
 }
 
 void driver_stop(struct driver *d)

@@ -57,6 +57,7 @@ int driver_take_over(struct driver *d, const struct driver *before, struct error
         d->news = before->news;
         d->sources = before->sources;
         d->timing.frozen_ms = before->timing.frozen_ms;
+        d->timing.has_rest = before->timing.has_rest;
         d->input.bytes_done = before->input.bytes_done;
     }
     int rc = commit_open(&d->commit, d->job, &d->pool, e);

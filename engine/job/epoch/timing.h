@@ -36,6 +36,10 @@ struct timing {
     int64_t doubted_ms;    /**< a jump of the machine's clock that the pace does not follow */
     int64_t early_ms;      /**< the epoch began this long before its batch time */
 
+    int64_t wanted_us; /**< since when a command has waited for epochs to end; 0: none waits */
+    bool is_short;     /**< timing_hurry has moved this epoch's cut */
+    bool has_rest;     /**< the last epoch that took input was short */
+
     int64_t clocked_us; /**< when the epoch got its times, before its poll */
     int64_t pace_ms;    /**< the longest time between two epochs, lately */
     int64_t frozen_ms;  /**< for how long the process has stood still, in all */
@@ -61,6 +65,20 @@ void timing_begin(struct timing *t, const struct clock *clock);
  * @return when, in elapsed time: less than two intervals from now, or from the end of early_ms
  */
 int64_t timing_set_due(struct timing *t, int64_t interval_ms, const struct clock *clock);
+/**
+ * A command waits for the epoch: cut it soon, unless it is due within a few seconds anyway. A
+ * command that needs many epochs gets longer and longer ones, so it cannot cause a flood of them.
+ * @return whether due_us has changed
+ */
+bool timing_hurry(struct timing *t, const struct clock *clock);
+/**
+ * Return the batch time of an epoch that begins. If each short epoch used up a multiple of the
+ * interval, batch time would run ahead for good, and windows over batches would end too early. So
+ * the epoch after a short one only finishes the interval, and comes one second after `last_ms`.
+ * @param usual_ms  the multiple of the interval that the epoch would get
+ */
+int64_t timing_batch_time(const struct timing *t, int64_t last_ms, int64_t usual_ms,
+                          int64_t now_ms);
 /** The epoch takes no more input. A replay is cut again, and only the last cut counts. */
 void timing_cut(struct timing *t, const struct clock *clock);
 /** The epoch is committed. @return its processing time in us */

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -9,13 +10,17 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/limits.h"
+#include "base/memory.h"
+#include "base/text.h"
 #include "pipeline/data/cell.h"
 #include "pipeline/data/pack.h"
 #include "runtime/control/frame.h"
 #include "runtime/control/socket.h"
+#include "runtime/control/waiting.h"
 
 #define READ_BYTES    ((size_t)64 << 10)
 #define SHOW_EVERY_MS 200
+#define REASON_BYTES  200
 
 static int open_within(struct control_client *c, const char *folder, int64_t wait_ms,
                        struct error *e)
@@ -32,7 +37,9 @@ int control_client_open(struct control_client *c, const char *folder, struct err
 
 int control_client_open_now(struct control_client *c, const char *folder, struct error *e)
 {
-    return open_within(c, folder, 0, e);
+    int rc = open_within(c, folder, 0, e);
+    c->is_quiet = true;
+    return rc;
 }
 
 void control_client_close(struct control_client *c)
@@ -48,7 +55,15 @@ struct asking {
     const struct control_watcher *watcher;
     int64_t deadline_us; /* for the job's first frame; INT64_MAX after that */
     struct error *e;
+    struct waiting waiting;
+    char reason[REASON_BYTES]; /* why the job has not answered yet, in its words; or "" */
 };
+
+static void say_reason(struct asking *a)
+{
+    OWNED char *unknown = text_format("the job in %s to answer", a->client->folder);
+    waiting_say(&a->waiting, a->reason[0] != '\0' ? a->reason : unknown, clock_elapsed_us());
+}
 
 static int say_silent(const struct asking *a)
 {
@@ -72,6 +87,9 @@ static int wait_for(struct asking *a, short events)
     while (poll(&p, 1, next_wait_ms(a)) <= 0) {
         if (clock_elapsed_us() >= a->deadline_us) {
             return say_silent(a);
+        }
+        if (!a->client->is_quiet) {
+            say_reason(a);
         }
         if (a->watcher->waits != NULL) {
             a->watcher->waits(a->watcher->context);
@@ -160,8 +178,10 @@ static int take_error(const struct asking *a, struct slice map)
     return error_set(a->e, code, "%.*s", (int)text.size, text.data);
 }
 
-static void show_progress(const struct asking *a, struct slice map)
+static void show_progress(struct asking *a, struct slice map)
 {
+    struct slice reason = pack_find_text(map, "waits", "");
+    (void)snprintf(a->reason, sizeof a->reason, "%.*s", (int)reason.size, reason.data);
     struct slice text = pack_find_text(map, "progress", "");
     if (a->watcher->progress != NULL && text.size > 0) {
         a->watcher->progress(a->watcher->context, text);
@@ -172,8 +192,12 @@ static struct asking ask(struct control_client *c, const struct control_watcher 
                          struct error *e)
 {
     static const struct control_watcher nobody;
-    return (struct asking){c, watcher == NULL ? &nobody : watcher,
-                           clock_elapsed_us() + c->wait_ms * 1000, e};
+    int64_t now_us = clock_elapsed_us();
+    return (struct asking){.client = c,
+                           .watcher = watcher == NULL ? &nobody : watcher,
+                           .deadline_us = now_us + c->wait_ms * 1000,
+                           .e = e,
+                           .waiting = waiting_begin(now_us)};
 }
 
 int control_client_send(struct control_client *c, struct buffer *request, struct error *e)

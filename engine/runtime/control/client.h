@@ -7,6 +7,8 @@
  *     rc = rc == 0 ? control_client_ask(&c, &request, &watcher, &answer, e) : rc;
  *     control_client_close(&c);
  *
+ * A call that waits for some seconds logs what it waits for (runtime/control/waiting.h).
+ *
  * The program in which the job runs may be another version of this one: see
  * runtime/control/frame.h.
  */
@@ -22,6 +24,7 @@ struct control_client {
     struct buffer in;
     size_t taken;    /**< bytes of `in` that belong to the frame before */
     int64_t wait_ms; /**< for the job's first frame; LIMIT_CONTROL_WAIT_MS except in tests */
+    bool is_quiet;   /**< a long wait is not logged */
 };
 
 /** Callbacks that show progress during a request. The watcher and its functions may be NULL. */
@@ -41,7 +44,7 @@ void control_client_close(struct control_client *c);
 
 /**
  * As control_client_open, but without waiting, to ask several jobs at once: send all requests, then
- * receive the answers. Set wait_ms before each.
+ * receive the answers. Set wait_ms before each. Such a client is quiet.
  */
 int control_client_open_now(struct control_client *c, const char *folder, struct error *e);
 int control_client_send(struct control_client *c, struct buffer *request, struct error *e);

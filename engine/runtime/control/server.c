@@ -25,6 +25,7 @@ struct control_call {
     struct control_server *server;
     struct buffer in;   /* the bytes of its next request so far */
     const char *method; /* of its last request */
+    const char *waits;  /* what the client was last told that it waits for; or NULL */
     bool is_open;       /* the pipe is not closed yet */
     bool is_asked;      /* a request waits for its answer */
     bool has_asked;     /* at some time */
@@ -33,6 +34,7 @@ struct control_call {
 
 struct control_server {
     struct control_options options;
+    control_explain_fn explain;
     struct control_socket socket;
     uv_pipe_t pipe;
     uv_timer_t timer;
@@ -78,6 +80,13 @@ static bool is_late(struct control_call *c, uint64_t now_ms)
     return (must_read || must_write) && now_ms - c->since_ms >= c->server->options.wait_ms;
 }
 
+static const char *explain(const struct control_call *c)
+{
+    const struct control_server *s = c->server;
+    return s->explain == NULL || c->method == NULL ? NULL
+                                                   : s->explain(s->options.context, c->method);
+}
+
 static void on_timer(uv_timer_t *timer)
 {
     struct control_server *s = timer->data;
@@ -86,6 +95,9 @@ static void on_timer(uv_timer_t *timer)
         struct control_call *c = &s->calls[i];
         if (c->is_open && is_late(c, uv_now(s->options.loop))) {
             hang_up(c);
+        }
+        if (is_open(c) && c->is_asked && explain(c) != c->waits) {
+            control_progress(c, "");
         }
         is_idle = is_idle && !c->is_open;
     }
@@ -160,8 +172,12 @@ bool control_call_has_left(struct control_call *call)
 
 void control_progress(struct control_call *call, const char *text)
 {
-    struct sending *x = begin_frame(1, "progress");
+    call->waits = explain(call);
+    struct sending *x = begin_frame(call->waits == NULL ? 1 : 2, "progress");
     pack_name(&x->frame, text);
+    if (call->waits != NULL) {
+        pack_text(&x->frame, "waits", call->waits);
+    }
     send_frame(call, x);
 }
 
@@ -405,6 +421,13 @@ struct control_server *control_server_create(const char *folder,
     rc = uv_listen((uv_stream_t *)&s->pipe, BACKLOG, on_connection);
     check(rc == 0);
     return s;
+}
+
+void control_server_explain(struct control_server *s, control_explain_fn fn)
+{
+    if (s != NULL) {
+        s->explain = fn;
+    }
 }
 
 void control_server_stop(struct control_server *s)

@@ -52,6 +52,11 @@ struct control_options {
  */
 struct control_server *control_server_create(const char *folder,
                                              const struct control_options *options);
+/** Return what a call of `method` waits for now, as a constant text that completes "waiting for".
+ *  NULL: not known. */
+typedef const char *(*control_explain_fn)(void *context, const char *method);
+/** Send that text with all progress, and every few seconds if it changes. Does nothing for NULL. */
+void control_server_explain(struct control_server *s, control_explain_fn fn);
 /** Close all connections and remove the socket. Does nothing for NULL. */
 void control_server_stop(struct control_server *s);
 /** Free the server, after the loop was closed. */

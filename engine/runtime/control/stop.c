@@ -15,6 +15,7 @@
 #include "job/start/lock_file.h"
 #include "runtime/control/client.h"
 #include "runtime/control/frame.h"
+#include "runtime/control/waiting.h"
 
 #define SHOW_EVERY_MS 200
 #define HUNG_UP_MS    1000 /* a job that ends hangs up, and then its process ends */
@@ -63,12 +64,13 @@ static void hear(void *context, struct slice text)
     }
 }
 
+/* The cursor returns, so that a line of the log replaces this line. */
 static void show(void *context)
 {
     const struct ending *x = context;
     char line[128];
     if (x->is_live) {
-        int size = snprintf(line, sizeof line, CLEAR_LINE "stopping process %ld: %.0f s",
+        int size = snprintf(line, sizeof line, CLEAR_LINE "stopping process %ld: %.0f s\r",
                             (long)x->process.pid, (double)(clock_elapsed_us() - x->begun_us) / 1e6);
         (void)!write(STDERR_FILENO, line, (size_t)size);
     }
@@ -103,7 +105,9 @@ static bool ask(struct ending *x, const char *data_folder)
 
 static void wait_for_end(struct ending *x)
 {
+    struct waiting waiting = waiting_begin(clock_elapsed_us());
     while (!has_ended_within(x, SHOW_EVERY_MS)) {
+        waiting_say(&waiting, "the job's process to end", clock_elapsed_us());
         show(x);
     }
     if (x->is_live) {

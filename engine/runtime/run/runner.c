@@ -198,6 +198,7 @@ void runner_set_on_down(struct runner *r)
     bool can_go_back = r->cluster == NULL ? is_first : agreement_gives_up(r->agreement, is_first);
     enum stage_on_down otherwise = can_go_back ? ON_DOWN_FAILS : ON_DOWN_WAITS;
     (void)stages_set_on_down(&r->now->driver.stages, gives_way ? ON_DOWN_GIVES_WAY : otherwise);
+    runner_hurry(r);
 }
 
 /* An epoch that was filled ahead continues in the loop's next turn. Otherwise it could reach its
@@ -251,6 +252,7 @@ void runner_begin_next_epoch(struct runner *r)
 {
     struct error e;
     r->waits_to_begin = false;
+    control_server_explain(r->control, runner_explain_wait);
     rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
     output_figures_warn(r->now);
     if (!runner_serve_state_call(r) || (runner_is_awaited(r) && !step_retry(r))) {
@@ -284,6 +286,7 @@ void runner_begin_next_epoch(struct runner *r)
     } else if (rc == 0) {
         runner_finish(r, RUNNER_FINISHED);
     } else {
+        runner_hurry(r);
         events_started(&r->now->events, &r->now->driver.epoch);
         drive_new_epoch(r);
     }
@@ -295,6 +298,8 @@ void runner_go_on(struct runner *r)
     if (r->waits_to_begin && (takes_over || !must_wait(r))) {
         ending_put_off(&r->ending); /* a stop's time limit waits for the last epoch */
         runner_begin_next_epoch(r);
+    } else {
+        runner_hurry(r);
     }
 }
 

@@ -5,6 +5,7 @@
  *     runner.c             decides what follows an epoch: the next epoch, a wait, or the end
  *     runner_callbacks.c   what the driver, the event loop and the publishing threads call
  *     runner_open.c        opens the runner, runs its loop, closes everything in order
+ *     runner_waits.c       commands that wait for the job
  *     script_run.c         the job with its epochs
  *     ending.c             how a job ends
  *     handover.c           another script takes over
@@ -147,6 +148,9 @@ void runner_stop(struct runner *r);
 void runner_pause(struct runner *r, bool is_paused);
 /** If the job waits between epochs, begin the next epoch if that is allowed now. */
 void runner_go_on(struct runner *r);
+/** If a command waits for the running epoch, have it end soon (driver_hurry). Call this when a
+ *  command may have begun to wait. */
+void runner_hurry(struct runner *r);
 /** Call this when runner_is_held may have changed. */
 void runner_update_hold(struct runner *r);
 /** Run exactly one epoch (if the job captures its rows). */

@@ -1,5 +1,5 @@
 /*
- * What runner.c offers to runner_callbacks.c and runner_open.c. No other file includes this header.
+ * What the runner's own files offer to each other. No other file includes this header.
  */
 #pragma once
 
@@ -41,3 +41,5 @@ bool runner_poll_cluster(struct runner *r);
 void runner_set_on_down(struct runner *r);
 /** Serve a waiting export or edit of state. @return false: the job has failed */
 bool runner_serve_state_call(struct runner *r);
+/** A control_explain_fn, whose context is the runner. */
+const char *runner_explain_wait(void *runner, const char *method);

@@ -40,7 +40,7 @@ function M.run(options, data, plan, choices)
    return engine.rebuild {
       data = data, plan = plan, choices = msgpack.encode(adopted), check = options.check,
       consent = options.run_unsafe, skips_edits = options.skip_edits,
-      shows_status = options.shows_status, is_of_job = options.plan and true,
+      shows_status = options.shows_status and not options.plan, is_of_job = options.plan and true,
    }
 end
 

@@ -124,6 +124,7 @@ static int start_script(struct runner *r, struct script_run *run, const char *tr
     }
     run->driver.epochs_run = before->driver.epochs_run;
     run->driver.manual_ms = before->driver.manual_ms;
+    run->driver.timing.has_rest = before->driver.timing.has_rest;
     run->driver.sources = before->driver.sources;
     run->driver.total_records = before->driver.total_records;
     run->driver.input.bytes_done = before->driver.input.bytes_done;

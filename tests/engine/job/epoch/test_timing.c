@@ -178,6 +178,48 @@ static void a_sudden_gap_is_a_freeze_but_a_slow_pace_is_none(void **state)
     assert_false(t.was_frozen);
 }
 
+static void a_command_shortens_only_a_long_wait(void **state)
+{
+    struct timing t = {0};
+    (void)state;
+    now_us = 1000;
+    timing_begin(&t, &clock_of_test);
+    timing_set_due(&t, 3000, &clock_of_test);
+    assert_false(timing_hurry(&t, &clock_of_test));
+    assert_true(t.due_us == 3000000 && !t.is_short);
+    timing_set_due(&t, 600000, &clock_of_test);
+    assert_true(timing_hurry(&t, &clock_of_test));
+    assert_true(t.due_us < 1000000 && t.is_short);
+    now_us += 100000;
+    assert_false(timing_hurry(&t, &clock_of_test)); /* the cut is never put off */
+}
+
+static void a_command_that_waits_for_an_hour_causes_few_epochs(void **state)
+{
+    struct timing t = {0};
+    int count = 0;
+    (void)state;
+    for (now_us = 1000; now_us < INT64_C(3600000000); now_us = t.due_us) {
+        timing_begin(&t, &clock_of_test);
+        timing_set_due(&t, 86400000, &clock_of_test);
+        assert_true(timing_hurry(&t, &clock_of_test));
+        count++;
+    }
+    assert_in_range(count, 2, 50);
+}
+
+static void the_rest_of_an_interval_uses_up_no_multiple(void **state)
+{
+    struct timing t = {0};
+    (void)state;
+    assert_int_equal(timing_batch_time(&t, 60000, 120000, 70000), 120000);
+    t.has_rest = true;
+    assert_int_equal(timing_batch_time(&t, 60000, 120000, 70000), 61000);
+    assert_int_equal(timing_batch_time(&t, 60000, 120000, 120000), 120000); /* nothing is left */
+    assert_int_equal(timing_batch_time(&t, 119000, 120000, 70000), 120000);
+    assert_int_equal(timing_batch_time(&t, 60000, 70100, 70150), 70100); /* a new interval */
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +233,9 @@ TEST_SUITE()
         cmocka_unit_test(tails_never_take_most_of_the_time_while_they_fit),
         cmocka_unit_test(a_tail_of_just_under_an_interval_leaves_no_sliver),
         cmocka_unit_test(a_sudden_gap_is_a_freeze_but_a_slow_pace_is_none),
+        cmocka_unit_test(a_command_shortens_only_a_long_wait),
+        cmocka_unit_test(a_command_that_waits_for_an_hour_causes_few_epochs),
+        cmocka_unit_test(the_rest_of_an_interval_uses_up_no_multiple),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
