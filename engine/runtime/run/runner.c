@@ -216,7 +216,7 @@ static void drive_new_epoch(struct runner *r)
 bool runner_serve_state_call(struct runner *r)
 {
     struct error e;
-    bool may_edit = r->ending.end == RUNNER_RUNS && !runner_is_held(r) &&
+    bool may_edit = r->ending.end == RUNNER_RUNS && !runner_is_held(r) && !runner_is_syncing(r) &&
                     !handover_is_on_probation(&r->handover);
     int rc = state_call_serve(&r->state_call, &r->now->driver, may_edit, &e);
     if (rc != 0) {
@@ -248,11 +248,30 @@ static bool step_retry(struct runner *r)
     return step >= 0 && step != RETRY_WAIT && !is_over;
 }
 
+/* @return whether the job goes on at once */
+static bool step_sync(struct runner *r, bool is_last)
+{
+    struct error e;
+    struct runner_sync *s = r->options.sync;
+    int turn = s == NULL ? SYNC_GO_ON : s->step(s, r, is_last, &e);
+    if (turn < 0) {
+        runner_fail_job(r, &e);
+    } else if (turn == SYNC_WAIT) {
+        wait_to_begin(r);
+    } else if (turn == SYNC_END_JOB) {
+        ending_begin(&r->ending, RUNNER_FINISHED);
+    }
+    return turn == SYNC_GO_ON;
+}
+
 void runner_begin_next_epoch(struct runner *r)
 {
     struct error e;
     r->waits_to_begin = false;
     control_server_explain(r->control, runner_explain_wait);
+    if (runner_is_syncing(r) && !step_sync(r, false)) {
+        return;
+    }
     rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
     output_figures_warn(r->now);
     if (!runner_serve_state_call(r) || (runner_is_awaited(r) && !step_retry(r))) {
@@ -264,7 +283,7 @@ void runner_begin_next_epoch(struct runner *r)
     if (runner_is_held(r) && !hold(r)) {
         return;
     }
-    if (!runner_poll_cluster(r)) {
+    if (!runner_poll_cluster(r) || !step_sync(r, false)) {
         return;
     }
     publishing_say_behind(&r->publishing, r->now->driver.last.number);
@@ -284,7 +303,9 @@ void runner_begin_next_epoch(struct runner *r)
     if (rc < 0) {
         runner_fail_epoch(r, &e);
     } else if (rc == 0) {
-        runner_finish(r, RUNNER_FINISHED);
+        if (step_sync(r, true)) {
+            runner_finish(r, RUNNER_FINISHED);
+        }
     } else {
         runner_hurry(r);
         events_started(&r->now->events, &r->now->driver.epoch);
@@ -295,7 +316,7 @@ void runner_begin_next_epoch(struct runner *r)
 void runner_go_on(struct runner *r)
 {
     bool takes_over = runner_is_awaited(r) && !r->ending.stop_wanted;
-    if (r->waits_to_begin && (takes_over || !must_wait(r))) {
+    if (r->waits_to_begin && (takes_over || runner_wants_sync(r) || !must_wait(r))) {
         ending_put_off(&r->ending); /* a stop's time limit waits for the last epoch */
         runner_begin_next_epoch(r);
     } else {

@@ -42,6 +42,18 @@
 
 struct runner;
 
+enum runner_sync_turn { SYNC_GO_ON, SYNC_WAIT, SYNC_END_JOB };
+
+/** Gives outputs all their current rows, between two epochs (change/sync/sync_run.h). */
+struct runner_sync {
+    bool is_alone;  /**< the job runs for nothing else, and starts no receiver */
+    bool is_wanted; /**< it wants a turn, even if the job is paused */
+    bool is_busy; /**< it reads the store: no epoch begins, no state is edited, no script takes over
+                   */
+    /** @param is_last  the input has ended  @return an enum runner_sync_turn, or an error */
+    int (*step)(struct runner_sync *s, struct runner *r, bool is_last, struct error *e);
+};
+
 struct runner_options {
     struct job_options job;
     const char *data_folder; /**< NULL: a store in memory */
@@ -49,8 +61,9 @@ struct runner_options {
     bool is_supervised; /**< signals after the first change nothing (command/supervised.h) */
     const struct control_method *methods; /**< of the control socket; NULL: there is no socket */
     const struct retry_client
-        *retry;         /**< not NULL: only retry dead letters, and start no receiver */
-    capture_fn on_rows; /**< if the job captures its rows */
+        *retry;               /**< not NULL: only retry dead letters, and start no receiver */
+    struct runner_sync *sync; /**< borrowed; or NULL */
+    capture_fn on_rows;       /**< if the job captures its rows */
     /** Opens a job that has a cluster (command/cluster_instance.h). */
     int (*open_instance)(struct runner *r, const struct job_options *options, struct error *e);
     /**
@@ -118,6 +131,16 @@ static inline bool runner_is_held(const struct runner *r)
 {
     return r->repair != NULL && r->repair->holds && !r->ending.stop_wanted &&
            !ending_has_fault(&r->ending);
+}
+
+static inline bool runner_wants_sync(const struct runner *r)
+{
+    return r->options.sync != NULL && r->options.sync->is_wanted;
+}
+
+static inline bool runner_is_syncing(const struct runner *r)
+{
+    return r->options.sync != NULL && r->options.sync->is_busy;
 }
 
 static inline bool runner_is_ending(const struct runner *r)

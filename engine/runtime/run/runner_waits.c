@@ -23,7 +23,7 @@ void runner_hurry(struct runner *r)
         r->state_call.call != NULL && pack_has(buffer_slice(&r->state_call.request), "edit");
     bool is_wanted = is_taking_over(r) || handover_is_on_probation(&r->handover) ||
                      reload_needs_first_batch(r) || is_edit || r->retry != NULL ||
-                     agreement_needs_epochs(r->agreement);
+                     runner_wants_sync(r) || agreement_needs_epochs(r->agreement);
     driver_hurry(&r->now->driver, is_wanted);
 }
 
@@ -39,6 +39,9 @@ static const char *find_obstacle(struct runner *r)
     }
     if (r->ending.next != RUNNER_RUNS) {
         return "the outputs to take their last rows";
+    }
+    if (runner_is_syncing(r)) {
+        return "the job to read its current rows for a sync";
     }
     if (!r->waits_to_begin) {
         return NULL;
@@ -79,7 +82,7 @@ static const char *find_work(const struct runner *r, const char *method)
 static bool needs_batches(const char *method)
 {
     static const char *const methods[] = {"advance", "rebuild",    "reload", "repair",
-                                          "retry",   "state_call", "stop"};
+                                          "retry",   "state_call", "stop",   "sync"};
     for (size_t i = 0; i < sizeof methods / sizeof *methods; i++) {
         if (strcmp(method, methods[i]) == 0) {
             return true;
