@@ -326,6 +326,7 @@ int disk_stat(const struct disk *d, const char *path, struct disk_entry *entry, 
     entry->size = (uint64_t)s.st_size;
     entry->device = (uint64_t)s.st_dev;
     entry->inode = (uint64_t)s.st_ino;
+    entry->modified_ms = s.st_mtim.tv_sec * 1000 + s.st_mtim.tv_nsec / 1000000;
     return 0;
 }
 

@@ -30,7 +30,8 @@ struct disk_entry {
     bool is_folder;
     uint64_t size; /**< bytes, of a file */
     uint64_t device;
-    uint64_t inode; /**< with the device: one file or folder, whatever paths lead to it */
+    uint64_t inode;      /**< with the device: one file or folder, whatever paths lead to it */
+    int64_t modified_ms; /**< since 1970; 0: the disk does not know */
 };
 
 struct disk_write {

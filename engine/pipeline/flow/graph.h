@@ -307,8 +307,10 @@ struct graph_output {
     bool any_order;           /**< outputs with the same target may change places */
     int64_t every_ms;         /**< as graph_stage.every_ms */
     struct settings settings; /**< options of this kind of output */
-    bool is_left_out;         /**< a rebuild gives it no rows... */
-    int64_t rows_from_ms;     /**< ...or only rows with this time or a later one; 0: all */
+    /** Which of its rows can still change (output/sync/sync_notes.h); empty: it gets events. */
+    struct settings current;
+    bool is_left_out;     /**< a rebuild gives it no rows... */
+    int64_t rows_from_ms; /**< ...or only rows with this time or a later one; 0: all */
 };
 
 enum on_error { ON_ERROR_DEAD_LETTER, ON_ERROR_FAIL, ON_ERROR_SKIP };
@@ -341,7 +343,8 @@ struct graph_options {
     uint64_t shuffle_memory;
     uint64_t state_cache;
     uint64_t rows_max;         /**< bytes of a batch's rows: collect() and to_table() */
-    uint64_t dead_letters_max; /**< bytes of all dead letters; then the job stops */
+    uint64_t dead_letters_max; /**< bytes of all dead letters; then the job stops... */
+    bool drops_dead_letters;   /**< ...or drops the oldest */
     uint64_t received_max;     /**< bytes of a receiver log on disk */
     int64_t keep_ms;           /**< how long the past is kept; 0: not at all */
     uint64_t keep_max;         /**< the most bytes of the past that are kept */

@@ -514,6 +514,9 @@ static void read_output(lua_State *L, struct arena *arena, void *element)
     o->has_current_rows = values_flag(L, -1, "has_current_rows");
     o->every_ms = (int64_t)get_number(L, "every");
     o->settings = plan_read_settings(L, arena);
+    lua_getfield(L, -1, "current");
+    o->current = lua_istable(L, -1) ? plan_read_settings(L, arena) : (struct settings){NULL, 0};
+    lua_pop(L, 1);
 }
 
 static void read_handler(lua_State *L, struct arena *arena, void *element)
