@@ -56,6 +56,23 @@ function outputsCard({ stats }) {
     stats.outputs.map(row)));
 }
 
+function growthCards({ stats }) {
+  const days = (ms) => (ms === undefined ? "not filling" : `${format.number(Math.round(ms / 864e5))} days`);
+  const daily = (n, show) => `${n < 0 ? "−" : "+"}${show(Math.abs(n))}`;
+  const state = (s) => [placeOf(s),
+    h(`span.pill.${s.only_grows ? "c2" : "c0"}`, {}, s.only_grows ? "only grows" : "ok"),
+    s.entries, format.bytes(s.bytes),
+    `${daily(s.entries_per_day, format.number)}, ${daily(s.bytes_per_day, format.bytes)}`,
+    s.only_grows ? s.advice : s.option];
+  const disk = (d) => [d.path, format.bytes(d.free_bytes), days(d.full_in), d.free_inodes,
+    d.free_inodes === undefined ? "" : days(d.inodes_full_in)];
+  return [
+    stats.growth.length > 0 && card("wide", "Growth of states", "measured every six hours",
+      table(["operator", "trend", "entries", "size", "a day", "bounded by"], stats.growth.map(state))),
+    stats.disks.length > 0 && card("wide", "Disks", "at the pace of the last six days",
+      table(["disk of", "free", "full in", "free inodes", "none left in"], stats.disks.map(disk)))];
+}
+
 function jobView(report) {
   const { time, records, errors, late, processing, scheduling, ...lag } = report.samples;
   const hasTopics = report.stats.sources.map((source) => source.lag !== undefined);
@@ -69,7 +86,7 @@ function jobView(report) {
       && samplesCard("Lag", "", time, { unread: lag.lag_bytes }, format.bytes),
     hasTopics.includes(true) && samplesCard("Lag of topics", "", time,
       { messages: lag.lag_messages }, format.number, format.compact),
-    inputCard(report), outputsCard(report))];
+    inputCard(report), outputsCard(report), ...growthCards(report))];
 }
 
 function firstPlace({ key, partition, line, offset }) {

@@ -286,6 +286,38 @@ groups:
             `tidemill stats {{ $labels.instance }}` shows the size of each state and backlog. A state
             that only grows needs a ttl or a timeout.
 
+      # The job looks back six days, also across restarts, and sees the disks of its outputs.
+      - alert: TidemillDiskFullSoon
+        expr: tidemill_disk_full_in_seconds < 14 * 24 * 3600
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            At this pace, the disk of {{ $labels.path }} of {{ $labels.instance }} is full in
+            {{ $value | humanizeDuration }}.
+          remedy: >-
+            Free space, or bound what grows: `tidemill why {{ $labels.instance }}` names each state
+            that only grows, and to_files can expire its files.
+
+      - alert: TidemillInodesGoneSoon
+        expr: tidemill_disk_inodes_full_in_seconds < 14 * 24 * 3600
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            At this pace, the disk of {{ $labels.path }} of {{ $labels.instance }} has no inodes left in
+            {{ $value | humanizeDuration }}.
+          remedy: Delete old files. Give to_files the option roll, so that it writes fewer.
+
+      - alert: TidemillStateGrows
+        expr: tidemill_state_only_grows == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "The state of {{ $labels.id }} of {{ $labels.instance }} only grows."
+          remedy: >-
+            {{ with $labels.option }}The option {{ . }} bounds it.{{ end }}
+            `tidemill why {{ $labels.instance }}` shows how fast it grows, and what to change.
+
       - alert: TidemillPastShortened
         expr: increase(tidemill_past_cuts_total[1h]) > 0 or increase(tidemill_past_drops_total[1h]) > 0
         labels: { severity: warning }

@@ -126,6 +126,10 @@ STORIES = [
     ("", {"disk_free_bytes": steady(GIB / 2), "disk_size_bytes": steady(GIB)}),
     ("DiskFills", {"disk_free_bytes": rising(-GIB / 30, begin=20 * GIB)}),
     ("", {"disk_free_bytes": rising(-GIB / 1000, begin=20 * GIB)}),
+    ("DiskFullSoon", {"disk_full_in_seconds": steady(13 * DAY)}),
+    ("InodesGoneSoon", {"disk_inodes_full_in_seconds": steady(13 * DAY)}),
+    ("", {"disk_full_in_seconds": lately(30, DAY, 15 * DAY)}),
+    ("StateGrows", {"state_only_grows": lately(1, 1)}),
     ("PastShortened", {"past_cuts_total": lately(5, 1)}),
     ("PastShortened", {"past_drops_total": lately(5, 1)}),
     ("CertificateNotRenewed", {trouble("certificate"): steady(1), EXPIRY: steady(10 * DAY)}),
@@ -163,6 +167,11 @@ def scrape(place):
     check("tidemill_source_lag_messages" in (family.name for family in families), "no lag of Kafka")
     source = next(labels for name, labels, _ in samples if name == "tidemill_source_up")
     samples += [("up", {}, 1), ("tidemill_source_lag_messages", source, 0)]
+    # Only a disk that has been filling for a day has a forecast (tests/e2e/test_growth.py).
+    disk = next(labels for name, labels, _ in samples if name == "tidemill_disk_free_inodes")
+    for name in ("tidemill_disk_full_in_seconds", "tidemill_disk_inodes_full_in_seconds"):
+        check(name in (family.name for family in families), "no {}", name)
+        samples.append((name, disk, 400 * DAY))
     named = {"up", *re.findall(r"\btidemill_\w+", " ".join(rule["expr"] for rule in rules()))}
     check_equal(named - {name for name, _, _ in samples}, set(), "metrics that no job has")
     return [sample for sample in samples if sample[0] in named]

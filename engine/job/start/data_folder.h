@@ -4,6 +4,7 @@
  *     LOCK            held by the engine that runs the job; its process id and script, for messages
  *     store/          RocksDB
  *     EPOCHS          the newest published epoch (pipeline/output/published_epoch.h)
+ *     GROWTH          the sizes of states and disks over time (runtime/run/growth/growth.h)
  *     received/       what was received and may still be read, by source (receiver_log.h)
  *     outbox/         rows that wait to be published and are too many for the store
  *     dead_letters/   records that could not be processed, exactly once

@@ -36,17 +36,30 @@ static void pack_manual_clock(const struct runner *r, struct buffer *answer)
     }
 }
 
+/* Append the field stoppage: why results are not getting out, or "". */
+static void pack_stoppage(struct runner *r, struct buffer *answer)
+{
+    OWNED_TROUBLES troubles;
+    troubles_find(&troubles, r);
+    OWNED char *stoppage = troubles_describe_stoppage(&troubles);
+    pack_text(answer, "stoppage", stoppage == NULL ? "" : stoppage);
+}
+
 static int status(void *context, struct slice request, struct buffer *answer, struct error *e)
 {
-    const struct runner *r = context;
+    struct runner *r = context;
     const char *held_by = status_held_by(r);
-    (void)request;
+    bool with_results = pack_is_true(request, "results");
     (void)e;
     char folder[PATH_MAX];
     OWNED char *hang = service_hang();
     struct outage wait;
     bool waits = cluster_find_wait(r->cluster, &wait);
-    pack_map(answer, 7u + (held_by != NULL) + (hang != NULL) + waits + (r->advance != NULL));
+    pack_map(answer,
+             7u + (held_by != NULL) + (hang != NULL) + waits + (r->advance != NULL) + with_results);
+    if (with_results) {
+        pack_stoppage(r, answer);
+    }
     pack_manual_clock(r, answer);
     pack_text(answer, "folder", getcwd(folder, sizeof folder) == NULL ? "" : folder);
     pack_number(answer, "pid", getpid());

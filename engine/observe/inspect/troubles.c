@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "job/start/lock_file.h"
 #include "job/start/script_link.h"
+#include "observe/inspect/growing.h"
 #include "observe/inspect/series_sets.h"
 #include "observe/inspect/survey.h"
 #include "pipeline/data/doubts.h"
@@ -19,6 +20,7 @@
 #include "pipeline/source/source_report.h"
 #include "runtime/run/log_queue.h"
 #include "runtime/run/output_figures.h"
+#include "runtime/run/status.h"
 
 /* An output is behind when its oldest rows have waited this long, plus two batch intervals. */
 #define BEHIND_MS 10000
@@ -48,6 +50,8 @@ static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_SURVEY_REFUSED] = "survey_refused",
     [TROUBLE_STATE_MIXED] = "state_mixed",
     [TROUBLE_CONNECTOR_NOTICE] = "connector_notice",
+    [TROUBLE_STATE_GROWS] = "state_grows",
+    [TROUBLE_DISK_FILLS] = "disk_fills",
 };
 
 /* --- finding them --- */
@@ -253,6 +257,28 @@ static void find_mixed(struct troubles *t, const struct driver *d)
     }
 }
 
+static void find_growth(struct troubles *t, struct growth *growth, const struct job *job)
+{
+    const struct graph *g = job->graph;
+    struct state_growth state;
+    for (uint32_t i = 0; i < g->stage_count; i++) {
+        if (growth_of_state(growth, job, i, &state) && state.only_grows) {
+            const struct graph_operator *o = &g->operators[state.operator_id];
+            add(t, TROUBLE_STATE_GROWS, graph_json_label(o), growth_describe_state(&state))->step =
+                o->json_label != NULL ? o->label : NULL;
+        }
+    }
+    struct disk_growth disks[GROWTH_DISKS_MAX];
+    for (uint32_t i = 0, count = growth_of_disks(growth, job, disks); i < count; i++) {
+        char *reason = growth_describe_disk(&disks[i]);
+        uint32_t id = disks[i].operator_id;
+        if (reason != NULL) {
+            (void)add(t, TROUBLE_DISK_FILLS, id == 0 ? "data directory" : g->operators[id].label,
+                      reason);
+        }
+    }
+}
+
 static void find_reload(struct troubles *t, const struct trouble_notes *notes)
 {
     if (notes->reload_refused_us != 0) {
@@ -394,6 +420,7 @@ static void find_all(struct troubles *t, struct runner *r, bool has_past)
     find_outputs(t, r->now);
     find_notices(t, &r->now->job);
     find_mixed(t, &r->now->driver);
+    find_growth(t, &r->notes.growth, &r->now->job);
     find_reload(t, &r->notes);
     find_other_script(t, r);
     find_kept(t, &r->data, &r->notes);
@@ -431,6 +458,23 @@ const struct trouble *troubles_find_hindering(const struct troubles *t)
         }
     }
     return NULL;
+}
+
+/* A job that waits for its outputs does not count: it does so briefly after each large batch, and
+ * a long wait is a trouble of the output. */
+char *troubles_describe_stoppage(const struct troubles *t)
+{
+    for (const struct trouble *one = t->items; one < t->items + t->count; one++) {
+        if (one->hinders || one->kind == TROUBLE_OUTPUT_DOWN ||
+            one->kind == TROUBLE_OUTPUT_BEHIND || one->kind == TROUBLE_OUTPUT_REFUSING) {
+            return text_format("%s: %s", one->label, one->reason);
+        }
+    }
+    const struct runner *r = t->runner;
+    bool is_held = r->is_paused || r->now->driver.status == DRIVER_WAITS_FOR_SPACE ||
+                   (r->waits_to_begin && publishing_is_connecting(&r->publishing));
+    const char *held_by = is_held ? status_held_by(r) : NULL;
+    return held_by == NULL ? NULL : text_format("the job takes no input: %s", held_by);
 }
 
 /* --- what a client gets --- */
@@ -543,6 +587,7 @@ void troubles_pack_stats(const struct troubles *t, struct buffer *into)
     pack_own_figures(t->runner->now, into);
     pack_name(into, "tls");
     pack_tls(into);
+    growing_pack(t->runner, into);
     pack_kept("refused_rows", &notes->refused_rows, into);
     pack_kept("dead_letters", &notes->dead_letters, into);
     pack_number(into, "retried_letters", (double)notes->retried_letters);

@@ -36,6 +36,8 @@ enum trouble_kind {
     TROUBLE_SURVEY_REFUSED,
     TROUBLE_STATE_MIXED,
     TROUBLE_CONNECTOR_NOTICE,
+    TROUBLE_STATE_GROWS,
+    TROUBLE_DISK_FILLS,
     TROUBLE_KINDS
 };
 
@@ -69,6 +71,12 @@ void troubles_deinit(struct troubles *t);
  * Return the first trouble that keeps the job from doing its work; or NULL.
  */
 const struct trouble *troubles_find_hindering(const struct troubles *t);
+
+/**
+ * Return why the job's results are not getting out; or NULL. The caller frees it. Unlike
+ * troubles_find_hindering, this counts an output that is down while its backlog has room.
+ */
+char *troubles_describe_stoppage(const struct troubles *t);
 
 const char *trouble_kind_name(enum trouble_kind kind);
 /** Append a map. It has the fields that each entry of `errors` has. */

@@ -2,6 +2,7 @@
 
 #include "base/min_max.h"
 #include "job/epoch/times_text.h"
+#include "observe/inspect/growing.h"
 #include "observe/inspect/troubles.h"
 #include "pipeline/data/pack.h"
 #include "pipeline/source/source_report.h"
@@ -130,12 +131,13 @@ void inspect_why(struct runner *r, struct buffer *into)
     uint64_t waiting = r->now->job.publisher_open ? publisher_waiting(&r->now->job.publisher) : 0;
     OWNED_TROUBLES troubles;
     troubles_find(&troubles, r);
-    pack_map(into, 9u + (r->cluster != NULL));
+    pack_map(into, 11u + (r->cluster != NULL));
     if (r->cluster != NULL) {
         pack_text(into, "instance", job->options.share->instance);
     }
     pack_name(into, "troubles");
     troubles_pack(&troubles, into);
+    growing_pack(r, into);
     pack_text(into, "paused", held_by == NULL ? "" : held_by);
     pack_number(into, "interval", (double)job->graph->options.batch_ms);
     pack_number(into, "scheduling_delay", (double)last->scheduling_us / 1e3);

@@ -202,6 +202,24 @@ static const struct metric of_figure[] = {
     {0},
 };
 
+static const struct metric of_growth[] = {
+    {"tidemill_state_only_grows", "only_grows",
+     "1 while the state only grows. The label option names what bounds it.", AS_IS},
+    {"tidemill_state_daily_growth_bytes", "bytes_per_day",
+     "What the state has gained in a day, on average over six days.", AS_IS},
+    {0},
+};
+
+static const struct metric of_disk[] = {
+    {"tidemill_disk_free_inodes", "free_inodes", "Free inodes of a disk that the job writes to.",
+     AS_IS},
+    {"tidemill_disk_full_in_seconds", "full_in",
+     "Time until the disk is full at the present pace; absent unless it fills.", MS},
+    {"tidemill_disk_inodes_full_in_seconds", "inodes_full_in",
+     "Time until the disk has no free inodes; absent unless they run out.", MS},
+    {0},
+};
+
 static const struct list {
     const char *path;
     const char *label; /* the field that names an item, and the label's name */
@@ -217,6 +235,8 @@ static const struct list {
     {"stats.event_times", "event_time", of_event_time},
     {"stats.tls", "listener", of_tls},
     {"stats.figures", "connector", of_figure},
+    {"stats.growth", "operator", of_growth},
+    {"stats.disks", "path", of_disk},
 };
 
 static struct slice follow(struct slice map, const char *path)
@@ -274,6 +294,10 @@ static void write_items(struct buffer *b, const struct metric *m, const char *la
             if (cell_find(item, "id").size > 0) {
                 (void)!buffer_append_byte(b, ',');
                 write_label(b, "id", cell_find(item, "id"));
+            }
+            if (cell_find(item, "option").size > 0) {
+                (void)!buffer_append_byte(b, ',');
+                write_label(b, "option", cell_find(item, "option"));
             }
             if (cell_find(item, "figure").size > 0) { /* its number changes with new figures */
                 (void)!buffer_append_byte(b, ',');

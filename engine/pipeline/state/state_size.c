@@ -23,6 +23,16 @@
 
 #define TIMES_BYTES 16 /* of a key of LAYOUT_RUNNING */
 
+/* state_size_closely counts so many times more, and doubles its stride after so many panes. */
+#define CLOSE_EFFORT 16
+#define STRIDE_PANES 128
+#define STRIDES_MAX  16
+
+struct method {
+    enum state_layout layout;
+    uint32_t effort; /* multiplies the limits */
+};
+
 struct sum {
     uint64_t entries;
     uint64_t bytes;
@@ -30,7 +40,7 @@ struct sum {
 };
 
 struct tally {
-    enum state_layout layout; /* in */
+    struct method how; /* in */
     struct sum all;
     struct sum whole; /* of the key groups that were counted to their end */
     uint16_t group;   /* the first key group that was not counted to its end */
@@ -58,6 +68,16 @@ static bool is_state(enum state_layout layout, struct slice key, struct slice va
                                       : true;
 }
 
+static struct method as_layout(struct method how, enum state_layout layout)
+{
+    return (struct method){layout, how.effort};
+}
+
+static uint64_t bytes_max(struct method how)
+{
+    return how.effort > 1 ? 4 * BYTES_MAX : BYTES_MAX;
+}
+
 /* Count entries from a key on, up to `max` of them, as long as the bytes before the key group stay
  * the same. */
 static int count(struct store *s, const struct slice range[2], size_t group_at, uint64_t max,
@@ -68,8 +88,8 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
     struct slice value;
     OWNED_ITERATOR *i = store_iterate(s, STORE_STATE, range[0], range[1]);
     int rc = 1;
-    *t = (struct tally){.layout = t->layout};
-    while (t->all.entries < max && t->all.bytes < BYTES_MAX &&
+    *t = (struct tally){.how = t->how};
+    while (t->all.entries < max && t->all.bytes < bytes_max(t->how) &&
            (rc = store_next(i, &key, &value, e)) == 1) {
         if (key.size == STATE_KEY_HEADER_BYTES) {
             continue; /* a note of the operator */
@@ -87,7 +107,7 @@ static int count(struct store *s, const struct slice range[2], size_t group_at, 
             t->whole = t->all;
         }
         t->all.entries++;
-        t->all.states += is_state(t->layout, key, value);
+        t->all.states += is_state(t->how.layout, key, value);
         t->all.bytes += key.size + value.size;
     }
     t->has_ended = rc == 0;
@@ -118,7 +138,7 @@ static bool is_part_of(struct slice key, bool is_of_sessions, uint32_t shards)
 
 /* Add the bytes of the parts of large states. Parts do not count as entries. */
 static int add_parts(struct store *s, enum store_family family, uint16_t operator_id,
-                     uint32_t shards, struct state_size *size, struct error *e)
+                     struct method how, uint32_t shards, struct state_size *size, struct error *e)
 {
     bool is_of_sessions = family == STORE_STATE;
     char bounds[2][STATE_KEY_HEADER_BYTES];
@@ -133,7 +153,8 @@ static int add_parts(struct store *s, enum store_family family, uint16_t operato
                        is_of_sessions ? STORE_GROWING_GROUP + SHARD_COUNT : UINT16_MAX);
     OWNED_ITERATOR *i = store_iterate(s, family, (struct slice){bounds[0], sizeof bounds[0]},
                                       (struct slice){bounds[1], sizeof bounds[1]});
-    while (count < COUNTED_MAX && bytes < BYTES_MAX && (rc = store_next(i, &key, &value, e)) == 1) {
+    while (count < COUNTED_MAX * how.effort && bytes < bytes_max(how) &&
+           (rc = store_next(i, &key, &value, e)) == 1) {
         count++;
         bytes += key.size + value.size;
         is_block = !is_of_sessions && expiring_is_block_key(key);
@@ -176,13 +197,13 @@ static int count_groups(struct store *s, uint16_t operator_id, struct group_span
     store_state_header(from, operator_id, (uint16_t)span.first);
     store_state_header(to, operator_id, (uint16_t)(span.first + span.count));
     const struct slice range[] = {{from, sizeof from}, {to, sizeof to}};
-    return count(s, range, GROUP_OF_KEY, span.counted_max, t, e);
+    return count(s, range, GROUP_OF_KEY, (uint64_t)span.counted_max * t->how.effort, t, e);
 }
 
-static int add_groups(struct store *s, uint16_t operator_id, enum state_layout layout,
+static int add_groups(struct store *s, uint16_t operator_id, struct method how,
                       struct group_span span, struct state_size *size, struct error *e)
 {
-    struct tally t = {.layout = layout};
+    struct tally t = {.how = how};
     int rc = count_groups(s, operator_id, span, &t, e);
     t.group = (uint16_t)(t.group % span.count);
     add(size, &t, span.count);
@@ -190,66 +211,76 @@ static int add_groups(struct store *s, uint16_t operator_id, enum state_layout l
 }
 
 /* Add what a state by key has beside the entries of its keys. */
-static int add_rest(struct store *s, uint16_t operator_id, uint32_t shards, struct state_size *size,
-                    struct error *e)
+static int add_rest(struct store *s, uint16_t operator_id, struct method how, uint32_t shards,
+                    struct state_size *size, struct error *e)
 {
     int rc = add_expiring(s, operator_id, shards, size, e);
-    rc = rc == 0 ? add_parts(s, STORE_PARTS, operator_id, shards, size, e) : rc;
-    return rc == 0 ? add_parts(s, STORE_STATE, operator_id, shards, size, e) : rc;
+    rc = rc == 0 ? add_parts(s, STORE_PARTS, operator_id, how, shards, size, e) : rc;
+    return rc == 0 ? add_parts(s, STORE_STATE, operator_id, how, shards, size, e) : rc;
 }
 
-static int measure_keys(struct store *s, uint16_t operator_id, enum state_layout layout,
+static int measure_keys(struct store *s, uint16_t operator_id, struct method how,
                         struct state_size *result, struct error *e)
 {
     struct group_span keys = {0, KEY_GROUP_COUNT, COUNTED_MAX};
     /* The sessions that are kept for late records are in order of shards. */
     struct group_span kept = {STORE_KEPT_GROUP, SHARD_COUNT, COUNTED_MAX};
     *result = (struct state_size){.kind = SIZE_EXACT};
-    int rc = add_groups(s, operator_id, layout, keys, result, e);
-    rc = rc == 0 ? add_groups(s, operator_id, LAYOUT_KEYS, kept, result, e) : rc;
-    return rc == 0 ? add_rest(s, operator_id, UINT32_MAX, result, e) : rc;
+    int rc = add_groups(s, operator_id, how, keys, result, e);
+    rc = rc == 0 ? add_groups(s, operator_id, as_layout(how, LAYOUT_KEYS), kept, result, e) : rc;
+    return rc == 0 ? add_rest(s, operator_id, how, UINT32_MAX, result, e) : rc;
 }
 
-/* Estimate the panes of one shard. */
-static int estimate_panes(struct store *s, uint16_t operator_id, enum state_layout layout,
-                          uint32_t shard, struct state_size *result, struct error *e)
+/* Estimate the panes of one shard. With more effort, a later pane stands for more and more of its
+ * neighbors, so that the estimate reaches the end of very many panes. */
+static int estimate_panes(struct store *s, uint16_t operator_id, struct method how, uint32_t shard,
+                          struct state_size *result, struct error *e)
 {
     char from[DEADLINE_KEY_HEADER_BYTES];
     char to[DEADLINE_KEY_HEADER_BYTES];
-    struct tally t = {.layout = layout};
+    struct tally t = {.how = how};
     uint32_t panes = 0;
+    uint32_t panes_max = how.effort > 1 ? STRIDE_PANES * STRIDES_MAX : PANES_MAX;
+    uint64_t first_ms = 0;
+    uint64_t pane_ms = 0; /* the mean distance of the first panes */
     int rc = 0;
     uint16_t first = (uint16_t)(shard * GROUPS_OF_SHARD);
     store_deadline_header(to, operator_id, first, UINT64_MAX);
     *result = (struct state_size){.kind = SIZE_ESTIMATED};
-    for (uint64_t time_ms = 0; panes < PANES_MAX; panes++) {
+    for (uint64_t time_ms = 0; panes < panes_max; panes++) {
         store_deadline_header(from, operator_id, first, time_ms);
         const struct slice range[] = {{from, DEADLINE_TIME_END}, {to, DEADLINE_TIME_END}};
-        bool is_wide = layout == LAYOUT_GROUPS && panes == 0; /* it may be the only pane */
+        bool is_wide = how.layout == LAYOUT_GROUPS && panes == 0; /* it may be the only pane */
         rc = count(s, range, GROUP_OF_PANE, is_wide ? SHARD_COUNTED_MAX : PANE_COUNTED_MAX, &t, e);
         if (rc != 0 || t.all.entries == 0) {
             break;
         }
         t.group %= GROUPS_OF_SHARD;
+        uint64_t stride = UINT64_C(1) << panes / STRIDE_PANES;
+        struct state_size before = *result;
         add(result, &t, GROUPS_OF_SHARD);
-        if (layout == LAYOUT_GROUPS && t.time_ms == 0) {
+        result->entries += (result->entries - before.entries) * (double)(stride - 1);
+        result->bytes += (result->bytes - before.bytes) * (double)(stride - 1);
+        if (how.layout == LAYOUT_GROUPS && t.time_ms == 0) {
             break; /* it has no windows, and deadlines follow */
         }
-        time_ms = t.time_ms + 1;
+        first_ms = panes == 0 ? t.time_ms : first_ms;
+        pane_ms = stride == 1 && panes > 0 ? (t.time_ms - first_ms) / panes : pane_ms;
+        time_ms = t.time_ms + 1 + (stride - 1) * pane_ms;
     }
-    result->kind = panes == PANES_MAX ? SIZE_AT_LEAST : result->kind;
+    result->kind = panes == panes_max ? SIZE_AT_LEAST : result->kind;
     return rc;
 }
 
-static int measure_panes(struct store *s, uint16_t operator_id, enum state_layout layout,
+static int measure_panes(struct store *s, uint16_t operator_id, struct method how,
                          struct state_size *result, struct error *e)
 {
-    struct tally t = {.layout = layout};
+    struct tally t = {.how = how};
     struct group_span all = {0, SHARD_COUNT, COUNTED_MAX};
     *result = (struct state_size){.kind = SIZE_EXACT};
     int rc = count_groups(s, operator_id | STORE_DEADLINE_OPERATOR, all, &t, e);
     if (rc == 0 && !t.has_ended) {
-        rc = estimate_panes(s, operator_id, layout, 0, result, e);
+        rc = estimate_panes(s, operator_id, how, 0, result, e);
         result->entries *= SHARD_COUNT;
         result->bytes *= SHARD_COUNT;
     }
@@ -273,18 +304,37 @@ static void add_size(struct state_size *sum, const struct state_size *more)
     sum->kind = more->kind > sum->kind ? more->kind : sum->kind;
 }
 
+static int measure(struct store *s, uint16_t operator_id, struct method how,
+                   struct state_size *result, struct error *e)
+{
+    if (!is_by_key(how.layout)) {
+        return measure_panes(s, operator_id, how, result, e);
+    }
+    struct state_size panes = {.kind = SIZE_EXACT};
+    int rc = measure_keys(s, operator_id, how, result, e);
+    if (rc == 0 && how.layout == LAYOUT_RUNNING) {
+        rc = measure_panes(s, operator_id, as_layout(how, LAYOUT_PANES), &panes, e);
+    }
+    add_size(result, &panes);
+    return rc;
+}
+
 int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layout,
                   struct state_size *result, struct error *e)
 {
-    if (!is_by_key(layout)) {
-        return measure_panes(s, operator_id, layout, result, e);
+    return measure(s, operator_id, (struct method){layout, 1}, result, e);
+}
+
+int state_size_closely(struct store *s, uint16_t operator_id, enum state_layout layout,
+                       struct state_size *result, struct error *e)
+{
+    struct method how = {layout, CLOSE_EFFORT};
+    struct state_size keys = {.kind = SIZE_EXACT};
+    int rc = measure(s, operator_id, how, result, e);
+    if (rc == 0 && layout == LAYOUT_PANES) { /* such as the keys that are filled */
+        rc = measure_keys(s, operator_id, as_layout(how, LAYOUT_KEYS), &keys, e);
     }
-    struct state_size panes = {.kind = SIZE_EXACT};
-    int rc = measure_keys(s, operator_id, layout, result, e);
-    if (rc == 0 && layout == LAYOUT_RUNNING) {
-        rc = measure_panes(s, operator_id, LAYOUT_PANES, &panes, e);
-    }
-    add_size(result, &panes);
+    add_size(result, &keys);
     return rc;
 }
 
@@ -293,18 +343,19 @@ int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layou
 static int measure_shard(struct store *s, uint16_t operator_id, enum state_layout layout,
                          uint32_t shard, struct state_size *size, struct error *e)
 {
+    struct method how = {layout, 1};
     *size = (struct state_size){.kind = SIZE_EXACT};
     if (is_by_key(layout)) {
         struct group_span keys = {shard * GROUPS_OF_SHARD, GROUPS_OF_SHARD, SHARD_COUNTED_MAX};
         struct group_span kept = {STORE_KEPT_GROUP + shard, 1, SHARD_COUNTED_MAX};
-        int rc = add_groups(s, operator_id, layout, keys, size, e);
-        return rc == 0 ? add_groups(s, operator_id, layout, kept, size, e) : rc;
+        int rc = add_groups(s, operator_id, how, keys, size, e);
+        return rc == 0 ? add_groups(s, operator_id, how, kept, size, e) : rc;
     }
     struct state_size estimate = {.entries = 0};
-    int rc = add_groups(s, operator_id | STORE_DEADLINE_OPERATOR, layout,
+    int rc = add_groups(s, operator_id | STORE_DEADLINE_OPERATOR, how,
                         (struct group_span){shard, 1, SHARD_COUNTED_MAX}, size, e);
     if (rc == 0 && size->kind != SIZE_EXACT) {
-        rc = estimate_panes(s, operator_id, layout, shard, &estimate, e);
+        rc = estimate_panes(s, operator_id, how, shard, &estimate, e);
     }
     *size = estimate.entries > size->entries ? estimate : *size;
     return rc;
@@ -327,5 +378,7 @@ int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layou
             add_size(result, &one);
         }
     }
-    return rc == 0 && is_by_key(layout) ? add_rest(s, operator_id, shards, result, e) : rc;
+    return rc == 0 && is_by_key(layout)
+               ? add_rest(s, operator_id, (struct method){layout, 1}, shards, result, e)
+               : rc;
 }

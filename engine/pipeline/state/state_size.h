@@ -30,6 +30,10 @@ enum state_layout {
 /** @return 0, MILL_ECORRUPT, MILL_EIO */
 int state_size_of(struct store *s, uint16_t operator_id, enum state_layout layout,
                   struct state_size *result, struct error *e);
+/** As state_size_of, but closely enough to show a trend, and with what windows keep by key. It
+ *  counts sixteen times as many entries. */
+int state_size_closely(struct store *s, uint16_t operator_id, enum state_layout layout,
+                       struct state_size *result, struct error *e);
 /** Measure some shards only. @param shards  a bit for each. @return likewise */
 int state_size_of_shards(struct store *s, uint16_t operator_id, enum state_layout layout,
                          uint32_t shards, struct state_size *result, struct error *e);

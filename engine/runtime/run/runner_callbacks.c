@@ -67,6 +67,7 @@ static void on_committed(void *context, const struct epoch_report *report)
         recent_file_save(&r->now->job, &r->recent);
     }
     stats_add(&r->now->stats, &r->now->driver, report);
+    growth_note(&r->notes.growth, &r->now->driver, report);
     if (job_captures(&r->now->job)) {
         capture_rows(&r->now->driver.commit, r->options.on_rows, r->options.context);
     }

@@ -216,6 +216,7 @@ void runner_close(struct runner *r)
     fallback_destroy(r->withdrawing);
     recent_records_deinit(&r->recent);
     pthread_mutex_destroy(&r->trials.lock);
+    growth_close(&r->notes.growth, &r->data);
     past_close(r->data.past);
     data_folder_close(&r->data);
 }

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "job/start/kept_files.h"
+#include "runtime/run/growth/growth.h"
 
 struct trouble_notes {
     struct kept_files dead_letters;
@@ -22,6 +23,7 @@ struct trouble_notes {
     int64_t withdrawn_us; /**< when a withdrawal brought this script back; or 0 */
     struct error withdrawal;
     uint64_t repairs;
+    struct growth growth;
     struct series_sets *series; /**< of to_metrics, borrowed; NULL: the job has no --http */
 };
 

@@ -6,7 +6,8 @@
 ---                reads, if that is another one. The fields may name another kind, in `stage`
 ---     describe   function(node, plan): what the engine must know of the stage: fields of struct
 ---                graph_stage (engine/pipeline/flow/graph.h), and `settings` that only its C half
----                reads
+---                reads. With state, `bound` says what limits it: a tidemill.Bound
+---                (compile/bounds.lua). By default that is its window, or else its input's states
 ---     gather     function(w, node, stage, input): writes what the loop does with a record that
 ---                comes to the stage by one of its inputs, from 0 (compile/writer.lua). Without it,
 ---                the engine gets all pairs by key. A later step may add functions(w, node) to the

@@ -1,5 +1,6 @@
 --- Describes a plan in plain tables of numbers, strings and booleans, which C reads
 --- (script/plan_read.c).
+local bounds = require "tidemill.compile.bounds"
 local computed = require "tidemill.compile.computed"
 local editions = require "tidemill.api.editions"
 local fields = require "tidemill.compile.fields"
@@ -179,6 +180,7 @@ local function describe_stages(plan, traced)
       list[i].lineage = list[i].has_state and not stage.node.derived_name and traced:of(stage.node)
          or nil
    end
+   bounds.describe(plan.stages, list)
    return list
 end
 

@@ -402,6 +402,8 @@ function M.make(has_failpoints)
       .. "check all of your running jobs, and fail if there are none.")
    health:option("--timeout", "How many seconds to wait for the job's answer.", "5")
       :argname("SECONDS"):convert(timeout_of)
+   health:flag("--results", "Also fail if results are not getting out: an output is down, refuses "
+      .. "rows or is far behind, a source is down, or the job is paused.")
    health:flag("--json", "Print the answer as a JSON object.")
 
    add_log_options(add_job_command(parser, "pause",

@@ -1,8 +1,8 @@
 --- `tidemill stats` prints the figures of a running job, as of its last committed batch.
 local overview = require "tidemill.tools.overview"
 local printing = require "tidemill.tools.printing"
-local print_basis = require("tidemill.tools.why").print_basis
 local rooms = require "tidemill.api.rooms"
+local why = require "tidemill.tools.why"
 
 local count, duration, size = printing.count, printing.duration, printing.size
 
@@ -114,10 +114,10 @@ end
 local function print_reasons(operators)
    local seen = {}
    for _, o in ipairs(operators) do
-      local why = o.why_not_compiled or ""
-      if why ~= "" and not seen[why] then
-         seen[why] = true
-         printing.line("not compiled: " .. why)
+      local reason = o.why_not_compiled or ""
+      if reason ~= "" and not seen[reason] then
+         seen[reason] = true
+         printing.line("not compiled: " .. reason)
       end
    end
 end
@@ -128,7 +128,7 @@ local function print_event_time(e)
    for _, p in ipairs(e.slowest or {}) do
       printing.line(("   %s: at %s"):format(p.partition, at(p.watermark)))
    end
-   print_basis(e)
+   why.print_basis(e)
 end
 
 --- The operators of a loop run together, so they have one time.
@@ -269,6 +269,7 @@ local function print_stats(answer)
    print_count(nil, answer.rejoins, "times that the instance has rejoined its group")
    print_past(answer.past)
    for _, t in ipairs(answer.troubles or {}) do printing.trouble(t) end
+   why.print_disks(answer)
    print_sources(answer.sources)
    print_figures(answer.figures)
    print_tls(answer.tls)

@@ -184,12 +184,36 @@ local function print_lags(answer, troubles)
    return has_backlog or is_held_up(troubles)
 end
 
+--- A disk that lasts longer than this is not worth a line.
+local FORECAST_MS = 365 * 24 * 3600 * 1000
+
+--- Print when disks are full, unless a trouble has said it.
+---@param answer table of `stats` or `why`
+function M.print_disks(answer)
+   for _, d in ipairs(answer.disks or {}) do
+      local phrases, is_told = {}, false
+      if (d.full_in or math.huge) < FORECAST_MS then
+         phrases[1] = ("is full in %.0f days"):format(d.full_in / 864e5)
+      end
+      if (d.inodes_full_in or math.huge) < FORECAST_MS then
+         phrases[#phrases + 1] = ("has no inodes left in %.0f days")
+            :format(d.inodes_full_in / 864e5)
+      end
+      local name = ("the disk of %s "):format(d.path)
+      for _, t in ipairs(answer.troubles) do is_told = is_told or t.reason:sub(1, #name) == name end
+      if phrases[1] and not is_told then
+         printing.line(("%s%s at this pace"):format(name, table.concat(phrases, ", and ")))
+      end
+   end
+end
+
 --- @param stats table what `stats` answers
 --- @param who string "the job", or an instance
 local function print_batches(answer, stats, who)
    if answer.paused ~= "" then printing.line(who .. " takes no input: " .. answer.paused) end
    local troubles = answer.troubles or {}
    for _, t in ipairs(troubles) do printing.trouble(t) end
+   M.print_disks(answer)
    if answer.unpublished > 0 then
       printing.line(count(answer.unpublished)
          .. (answer.unpublished == 1 and " batch waits" or " batches wait")

@@ -17,9 +17,9 @@
 #define OLD    FOLDER "/old"
 
 static const char *const entries[] = {
-    "store",   "EPOCHS",  "received", "outbox",     "dead_letters",  "late",         "given_up",
-    "refused", "past",    "spill",    "repairs",    "swap",          "FRESH",        "FORMER",
-    "used",    "waiting", "CONTENTS", "UNFINISHED", "PUBLISH_AGAIN", "setting-aside"};
+    "store",   "EPOCHS",  "received", "outbox",     "dead_letters",  "late",          "given_up",
+    "refused", "past",    "spill",    "repairs",    "swap",          "FRESH",         "FORMER",
+    "used",    "waiting", "CONTENTS", "UNFINISHED", "PUBLISH_AGAIN", "setting-aside", "GROWTH"};
 #define ENTRY_COUNT (sizeof entries / sizeof *entries)
 
 bool restore_swap_is_data(const char *name)

@@ -44,6 +44,14 @@ function M.describe_keys(settings, node, plan)
    return settings
 end
 
+--- What bounds the state of running(), or of windows that remember their keys to fill them.
+---@param node table
+---@return tidemill.Bound? bound nil: its windows do
+function M.bound(node)
+   if node.window.is_endless then return { ms = node.ttl, option = "ttl" } end
+   return node.fill_bound
+end
+
 --- Make the functions that find slots by pane and key, or by pane, key and value.
 function M.make_slots(linker, node)
    local t, key_buffer = linker:table(linker.plan.stage_of[node]).pointer, linker.key

@@ -87,6 +87,7 @@ function M.describe(node, plan)
    return {
       has_state = true, detail = followed.name
          .. (node.gives_versions and " for join_latest" or node.event and " with a time" or ""),
+      bound = { advice = "it keeps each row of its table: delete old rows there" },
       readers = readers_of_rows(node.job),
       settings = {
          copy_of = followed.lines.node.target .. " " .. followed.name,

@@ -297,6 +297,8 @@ return {
       local given = node.alert
       return {
          has_state = true,
+         bound = not given.forget_after and node.input.changes and { follows = node }
+            or { ms = given.forget_after, option = "forget_after" },
          settings = listed.add_settings(given, plan, verdicts.add_settings(node, {
             takes_values = true, is_by_time = node.is_by_time, repeat_ms = given.repeat_every,
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,

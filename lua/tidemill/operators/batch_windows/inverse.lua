@@ -70,7 +70,7 @@ local HEAD = {
 return {
    describe = function(node)
       return {
-         has_state = true, has_table = true,
+         has_state = true, has_table = true, bound = { ms = node.covers + node.every },
          settings = { size_ms = node.covers, memory_ms = node.covers + node.every },
          -- The store keeps this text: it must not change.
          detail = ("%d ms every %d ms"):format(node.covers, node.every),

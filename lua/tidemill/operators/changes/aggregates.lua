@@ -118,6 +118,9 @@ function M.describe(node)
    node.wants_settled = drops_final_rows(node) -- later steps have asked for times by now
    return {
       has_state = true, hashed = folds(node) and { fold_hash = { node.fn or acc.add, acc.init } },
+      bound = window.is_endless and outlives_rows(node)
+         and { advice = "it keeps each key after its rows are final: group by a window instead" }
+         or nil,
       settings = {
          parts = parts.tags(node), top_count = node.n, has_ties = node.ties,
          drops_final_rows = node.wants_settled,

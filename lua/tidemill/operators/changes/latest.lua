@@ -84,11 +84,21 @@ M.methods = { latest = latest }
 M.gives_changes = true
 
 ---@param node table
+---@return tidemill.Bound?
+local function bound_of(node)
+   if node.windowed or node.reads_changes then return nil end
+   return node.reads_envelopes
+      and { advice = "it keeps each row of its table: delete old rows there" }
+      or { ms = node.ttl, option = "ttl" }
+end
+
+---@param node table
 ---@return table
 function M.describe(node)
    local watch = watches.of_table(node)
    return {
       has_state = true, detail = node.windowed and "windows" or nil,
+      bound = bound_of(node),
       settings = {
          ttl_ms = node.ttl, shape = node.ttl, is_by_time = node.orders_by_time,
          skips_repeats = node.skips_repeats, expires = node.expires,

@@ -131,6 +131,7 @@ return {
       local readers = pair_order.readers(node)
       return {
          has_state = true,
+         bound = { ms = node.within, option = "within", advice = "give within a duration" },
          settings = {
             within_ms = node.within or 0, is_by_time = not node.within,
             left_less_ms = within_option.less(node.lives, 1),

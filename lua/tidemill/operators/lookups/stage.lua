@@ -93,7 +93,8 @@ function M.describe(node, plan)
       local of_test = plan.answers and plan.answers[node.id]
       settings.answers = of_test and (sample or "") .. of_test or sample
    end
-   return { has_state = true, global = not plan.cluster, settings = settings }
+   return { has_state = true, global = not plan.cluster, settings = settings,
+      bound = { ms = settings.ttl_ms, option = "ttl", advice = "give ttl a duration" } }
 end
 
 ---@param wanted any

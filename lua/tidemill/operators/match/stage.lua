@@ -285,7 +285,8 @@ function M.describe(node)
       memory_ms = pattern.within and 2 * pattern.within,
    }
    for i in ipairs(node.steps) do describe_step(settings, node.steps, i) end
-   return { has_state = true, detail = detail_of(node), settings = settings }
+   return { has_state = true, detail = detail_of(node), settings = settings,
+      bound = { ms = settings.memory_ms, option = "within", advice = "give within a duration" } }
 end
 
 --- The conditions of the steps only rule new records.

@@ -259,8 +259,12 @@ function M.describe(node, plan)
    if node.tells_complete and together.is_needed(node.reader, plan) then
       settings.wait_ms = node.holds
    end
-   for i, series in ipairs(node.series) do describe_series(settings, series, i) end
-   return { has_state = true, settings = settings }
+   local bound = { ms = node.gap_ms, option = "forget_after" }
+   for i, series in ipairs(node.series) do
+      describe_series(settings, series, i)
+      bound.ms = math.max(bound.ms, series.forget_ms)
+   end
+   return { has_state = true, bound = bound, settings = settings }
 end
 
 local HEAD = {

@@ -22,6 +22,7 @@ function M.head() return HEAD end
 function M.describe(node)
    return {
       has_state = true,
+      bound = { ms = node.within and node.within + (node.takes_late or 0), option = "within" },
       settings = {
          drops_duplicates = true, within_ms = node.within, has_timers = node.has_timers,
          is_by_time = node.is_by_time, only_frees = true, takes_values = true,

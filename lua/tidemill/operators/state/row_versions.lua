@@ -215,7 +215,7 @@ end
 ---@param node table
 ---@return table
 function KIND.describe(node)
-   return { has_state = true,
+   return { has_state = true, bound = node.bound,
       settings = { is_by_time = true, has_timers = true, only_frees = true,
          new_lacks = node.new_lacks } }
 end
@@ -246,6 +246,16 @@ function M.complete(fields, kind)
    return fields
 end
 
+---@param from table the node of the table
+---@param history tidemill.History
+---@return tidemill.Bound
+local function bound_of(from, history)
+   if from.kind ~= "latest" then
+      return { advice = "it keeps each row of its table: delete old rows there" }
+   end
+   return { ms = from.ttl and from.ttl + history.remembers_ms, option = "ttl", of = from }
+end
+
 --- The stage's node, without its inputs.
 ---@param from table the node of the table
 ---@param history tidemill.History
@@ -256,7 +266,7 @@ end
 function M.node(from, history, number, event, is_direct)
    return M.complete({
       fn = make_function(from.ttl, history.remembers_ms, is_direct and history.fill or nil),
-      history = history, is_direct = is_direct,
+      history = history, is_direct = is_direct, bound = bound_of(from, history),
       row_ttl = from.ttl, number = number, event = event, has_timers = true, refuses_late = true,
       judged_input = 2, state_title = "join_latest.versions",
       new_lacks = from.kind ~= "postgres_table" and NEW_LACKS or nil,

@@ -134,7 +134,7 @@ function M.methods.in_time_order(stream, given)
 end
 
 function M.describe()
-   return { has_state = true, settings = { is_by_time = true, memory_ms = 1 } }
+   return { has_state = true, bound = { ms = 1 }, settings = { is_by_time = true, memory_ms = 1 } }
 end
 
 function M.lineage(t, _, row)

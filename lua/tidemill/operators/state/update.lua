@@ -39,7 +39,10 @@ return {
          }, checked)
       end,
    },
-   describe = function() return { has_state = true, settings = { takes_values = true } } end,
+   describe = function()
+      return { has_state = true, settings = { takes_values = true },
+         bound = { advice = "return nil for a key that is done" } }
+   end,
    lineage = function(t, node, row)
       local fold = t.call(node.fn, t.terms.make("list", nil, { row.value }), t.terms.STATE, row.key,
          t.terms.symbol("time"))

@@ -255,13 +255,25 @@ local function lineage(t, node, row, other)
    return unpack(t.emitted(row, outcome, node.gives_pairs))
 end
 
+---@param node table
+---@return tidemill.Bound
+local function bound_of(node)
+   if node.reads_table then return { follows = node.inputs[2] } end
+   if node.joins_latest then
+      return { option = "ttl", advice = "it keeps the last right value of each key: put "
+         .. 'latest { ttl = "30d" } at the end of the right stream' }
+   end
+   return { ms = node.timeout, option = "timeout",
+      advice = "set the option timeout, or call state:remove()" }
+end
+
 return {
    methods = methods,
    lineage = lineage,
 
    describe = function(node)
       return {
-         has_state = true,
+         has_state = true, bound = bound_of(node),
          settings = {
             timeout_ms = node.timeout or 0, has_timers = node.has_timers or false,
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,

@@ -150,6 +150,7 @@ function M.describe(node)
    local slack_ms = node.distance.has_calendar and 2 * units.PERIODS.day or 0
    return {
       has_state = true, detail = node.distance.text,
+      bound = { follows = node, ms = node.distance.ms + slack_ms },
       settings = {
          is_producer = node.changes ~= nil, expires = node.expires, outlives_rows = node.expires,
          memory_ms = node.expires and math.ceil(node.distance.ms) + node.longest_ms + slack_ms,

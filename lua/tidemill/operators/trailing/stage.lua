@@ -84,6 +84,7 @@ function M.describe(node)
    local is_endless = node.rows == "all"
    return {
       has_state = true, summary = parts,
+      bound = { ms = node.size or node.forget_ms, option = not node.size and "ttl" or nil },
       detail = is_endless and "all rows" or node.rows and "a number of rows",
       settings = {
          is_by_time = true, has_timers = true, only_frees = true, takes_values = true,

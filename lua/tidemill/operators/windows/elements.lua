@@ -43,7 +43,7 @@ return {
    describe = function(node, plan)
       local is_list = node.elements ~= "distinct"
       return {
-         has_state = true, has_table = true,
+         has_state = true, has_table = true, bound = panes.bound(node),
          settings = panes.describe_keys({
             updates = node.window.emit == "update", is_list = is_list,
             is_single = node.elements == "single", is_filled = node.is_filled,

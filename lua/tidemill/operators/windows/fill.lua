@@ -116,6 +116,8 @@ end
 --- The fields of the node that fills the windows of an aggregate's node.
 function M.node_after(of, fill)
    local window = values.copy(of.window)
+   of.fill_bound = { option = "fill_for",
+      ms = not fill.is_endless and fill.for_ms + window.size + (window.correct_for or 0) or nil }
    window.correct_for = nil -- no record is late for this stage
    local node = {
       kind = "fill", stage = "fill", stands_for = of, keeps_place = true, fill = fill,

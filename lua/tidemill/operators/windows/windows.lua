@@ -73,7 +73,7 @@ end
 
 function M.describe(node, plan)
    return {
-      has_state = true, has_table = true, summary = node.parts,
+      has_state = true, has_table = true, summary = node.parts, bound = panes.bound(node),
       settings = panes.describe_keys({
          updates = node.window.emit == "update", merges_itself = node.built_in ~= nil,
          emits_if_empty = node.emits_if_empty or false,

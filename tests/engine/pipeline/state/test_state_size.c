@@ -212,6 +212,21 @@ static void other_shards_are_left_out(void **state)
     }
 }
 
+static void a_close_look_reaches_the_end_of_many_panes(void **state)
+{
+    (void)state;
+    enum { PANES = 3000, KEYS = 64 };
+    struct entries x = begin();
+    struct state_size size;
+    for (uint32_t i = 0; i < PANES * KEYS; i++) {
+        put_pane(&x, 60000 * (1 + i / KEYS), i);
+    }
+    assert_int_equal(store_write(x.store, x.batch, true, NULL), 0);
+    assert_int_equal(state_size_closely(x.store, OPERATOR, LAYOUT_PANES, &size, NULL), 0);
+    is_about(&size, PANES * KEYS, DEADLINE_KEY_HEADER_BYTES);
+    assert_int_equal(end(&x, true).kind, SIZE_AT_LEAST);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +234,7 @@ TEST_SUITE()
         cmocka_unit_test(parts_of_a_state_count_as_bytes),
         cmocka_unit_test(kept_sessions_count_without_their_notes),
         cmocka_unit_test(a_hot_key_among_a_few_others_gives_a_lower_bound),
+        cmocka_unit_test(a_close_look_reaches_the_end_of_many_panes),
         cmocka_unit_test(a_small_state_is_counted),
         cmocka_unit_test(a_large_state_is_estimated),
         cmocka_unit_test(many_entries_of_one_key_are_not_those_of_all),
