@@ -40,7 +40,8 @@ static bool may_fill_ahead(void *context)
     const struct driver *d = &r->now->driver;
     stats_look_at_code(&r->now->stats, d);
     return !r->is_stepping && !r->is_paused && r->state_call.call == NULL && r->retry == NULL &&
-           !runner_is_awaited(r) && !handover_is_on_probation(&r->handover) &&
+           !runner_wants_sync(r) && !runner_is_awaited(r) &&
+           !handover_is_on_probation(&r->handover) &&
            !publishing_holds_input(&r->publishing, d->epoch.number);
 }
 
@@ -191,6 +192,7 @@ void runner_on_news(void *context)
                r->cluster == NULL && !runner_is_ending(r)) { /* no script has taken over */
         runner_after_epoch(r);
     }
+    runner_hurry(r);
 }
 
 static void on_wake(void *context)

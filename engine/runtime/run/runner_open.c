@@ -148,8 +148,10 @@ int runner_run(struct runner *r, struct error *e)
         uv_timer_start(&r->tick_timer, on_tick, TICK_MS, TICK_MS);
     }
     publishing_start(&r->publishing);
+    bool is_alone =
+        r->options.retry != NULL || (r->options.sync != NULL && r->options.sync->is_alone);
     if (events_prepare(&r->now->events, e) != 0 ||
-        (r->options.retry == NULL && receivers_start(&r->receivers, e) != 0)) {
+        (!is_alone && receivers_start(&r->receivers, e) != 0)) {
         return e->code;
     }
     r->retry = r->options.retry == NULL ? NULL : retry_run_create(r->options.retry);

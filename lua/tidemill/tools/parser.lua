@@ -146,6 +146,19 @@ local function live_ms_of(text)
    return nil, ("--live takes a duration, such as 30s or 10m, not '%s'"):format(text)
 end
 
+local function add_sync(parser)
+   local sync = add_job_command(parser, "sync",
+      "Make the keyed targets of a job equal to its current rows.")
+   sync:argument("output", "Only this output: its name, its kind or its target."):args("?")
+   sync:flag("--check", "Only compare, print the differences, and exit with 1 if there are any.")
+   sync:flag("--delete", "Also delete the rows that the job does not have, from a target that it "
+      .. "does not own.")
+   sync:option("--publish-again", "For a stopped job: go on although the mark of this target does "
+      .. "not fit."):count("*"):argname("TARGET")
+   sync:flag("--json", "Print the outcome as JSON.")
+   add_log_options(sync)
+end
+
 local function add_replay(parser)
    local replay = add_job_command(parser, "replay", "Show the history of a key: its records, its "
       .. "states, and the resulting rows. Nothing is changed.")
@@ -418,6 +431,7 @@ function M.make(has_failpoints)
    retry:flag("--check", "Only print what would happen.")
    retry:flag("--json", "Print the outcome as a JSON object.")
    add_log_options(retry)
+   add_sync(parser)
 
    local history = add_job_command(parser, "history",
       "List the stored versions of a job's script, and which batches of its past they ran.")
