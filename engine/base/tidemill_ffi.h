@@ -105,6 +105,14 @@ enum mill_call_outcome {
     MILL_CALL_LEFT_NONE = 2
 };
 
+/* What the time that is given to wake_at was computed from. */
+enum mill_wake_basis {
+    MILL_FROM_OTHER = 0,
+    MILL_FROM_BATCH_TIME = 1, /* mill.now() of the first edition */
+    MILL_FROM_TIMER = 2,      /* the time of the timer whose call this is, if any */
+    MILL_FROM_EITHER = 3      /* the latter in a timer's call, and else the former */
+};
+
 /* The call for a record, whose group was made ahead. */
 struct mill_listed_call {
     double time_ms;
@@ -120,6 +128,7 @@ struct mill_call {
     uint32_t outcome;     /* out: enum mill_call_outcome */
     uint32_t timer_count; /* of its key */
     bool has_next;        /* another call of its key follows, if this one leaves a state */
+    uint8_t basis;        /* out, for mill_call_wake: enum mill_wake_basis */
     double time_ms;
     double woke_ms; /* for which its timer was set */
 

@@ -5,6 +5,7 @@ local beside = require "tidemill.api.beside"
 local clock = require "tidemill.api.clock"
 local job = require "tidemill.api.job"
 local messages = require "tidemill.values.messages"
+local now = require "tidemill.api.now"
 local options = require "tidemill.api.options"
 local places = require "tidemill.api.places"
 local records = require "tidemill.values.records"
@@ -94,8 +95,7 @@ function M.make(spec)
          'mill.secret: needs the name of an environment variable, such as "KAFKA_PASSWORD"')
    end
 
-   --- The batch time, in ms.
-   function mill.now() return spec.control.time_ms end
+   mill.now = now.reader(spec, "mill.now()")
 
    --- The name of the file (or other input) from which the current record came, and its offset.
    function mill.source()

@@ -118,7 +118,7 @@ int reach_refuse(const struct reach *r, const char *why, struct error *e)
     if (c != NULL && journal_next(&journal, &b, NULL) == 1) {
         error_set(e, MILL_EREFUSED,
                   "%s. The past can be run again from %s on: --since batch:%" PRIu64, why,
-                  reach_time(b->time_ms, time), b->number);
+                  reach_time(past_batch_shown_ms(b), time), b->number);
     } else {
         error_set(e, MILL_EREFUSED,
                   "%s. No batch can be run again until the job has taken its next checkpoint", why);

@@ -18,9 +18,9 @@
 
 #define TRIES_MAX 5 /* the job may drop a checkpoint while it is being chosen */
 
-static struct span_batch place_of(const struct past_batch *b)
+struct span_batch span_batch_of(const struct past_batch *b)
 {
-    return (struct span_batch){b->index, b->number, b->time_ms};
+    return (struct span_batch){b->index, b->number, past_batch_shown_ms(b)};
 }
 
 static int refuse_none(const struct span *s, struct error *e)
@@ -71,6 +71,7 @@ struct choice {
     struct since since; /* SINCE_AGO has been turned into a time of the machine's clock */
     const struct checkpoints *list;
     const struct past_batch *last;
+    const char *folder; /* with the journal */
 };
 
 static bool is_wanted(const struct choice *c, const struct past_batch *b)
@@ -79,7 +80,7 @@ static bool is_wanted(const struct choice *c, const struct past_batch *b)
     case SINCE_AGO:
         return b->machine_ms >= c->since.value;
     case SINCE_TIME:
-        return b->time_ms >= c->since.value;
+        return past_batch_shown_ms(b) >= c->since.value;
     case SINCE_BATCH:
         return b->number >= (uint64_t)c->since.value;
     case SINCE_INDEX:
@@ -93,17 +94,30 @@ static bool is_wanted(const struct choice *c, const struct past_batch *b)
 }
 
 /*
- * Return whether no batch before the checkpoint is wanted. Both of its times are tried: the job may
- * have been down for long before the checkpoint, and batch times may run ahead of the clock.
+ * A checkpoint's batch time may run ahead of the clock, and its steady time stands still during
+ * --once. So the batch before it decides, if the journal still has that.
  */
+static bool has_only_earlier_times(const struct choice *c, const struct checkpoint *k)
+{
+    if (k->number == 0 || k->time_ms < c->since.value) {
+        return true;
+    }
+    OWNED_JOURNAL journal;
+    const struct past_batch *b = NULL;
+    journal_reader_open(&journal, c->folder, k->index);
+    if (k != c->list->items && journal_next(&journal, &b, NULL) == 1 && !b->is_note) {
+        return !is_wanted(c, b);
+    }
+    return !c->last->is_virtual && k->clock_ms + c->last->offset_ms < c->since.value;
+}
+
+/* Return whether no batch before the checkpoint is wanted. */
 static bool is_early_enough(const struct choice *c, const struct checkpoint *k)
 {
     switch (c->since.kind) {
     case SINCE_AGO:
-        return k->number == 0 || k->time_ms < c->since.value ||
-               k->clock_ms + c->last->offset_ms < c->since.value;
     case SINCE_TIME:
-        return k->number == 0 || k->time_ms < c->since.value;
+        return has_only_earlier_times(c, k);
     case SINCE_BATCH:
         return k->number < (uint64_t)c->since.value;
     case SINCE_INDEX:
@@ -138,7 +152,7 @@ static int find_first(struct span *s, const struct choice *c, struct error *e)
     journal_reader_open(&journal, s->folder, s->checkpoint + 1);
     while (journal.next <= s->last.index && (rc = journal_next(&journal, &b, e)) == 1) {
         if (!b->is_note && is_wanted(c, b)) {
-            s->first = place_of(b);
+            s->first = span_batch_of(b);
             break;
         }
     }
@@ -205,14 +219,15 @@ static int try_open(struct span *s, struct since since, struct error *e)
     if (rc == 0 && list.count == 0) {
         return refuse_none(s, e);
     }
-    s->last = place_of(&last);
-    struct choice c = {since, &list, &last};
+    s->last = span_batch_of(&last);
+    struct choice c = {since, &list, &last, NULL};
     if (since.kind == SINCE_AGO && last.is_virtual) {
         c.since = (struct since){SINCE_TIME, last.time_ms - since.value + 1};
     } else if (since.kind == SINCE_AGO) {
         c.since.value = clock_now_ms(&clock_machine) - since.value;
     }
     rc = rc == 0 ? link_journal(s, e) : rc;
+    c.folder = s->folder;
     rc = rc == 0 ? read_working_folder(s, &last, e) : rc;
     rc = rc == 0 ? choose(s, &c, e) : rc;
     return rc == 0 ? link_checkpoint(s, e) : rc;
@@ -258,7 +273,7 @@ int span_follow(struct span *s, struct error *e)
         return error_set(e, MILL_EREFUSED, "the job has dropped its past meanwhile");
     }
     if (rc == 1) {
-        s->last = place_of(&last);
+        s->last = span_batch_of(&last);
     }
     return rc == 1 ? 0 : rc;
 }

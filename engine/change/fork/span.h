@@ -14,8 +14,8 @@
  * so the job may drop its past meanwhile. The job runs or is stopped: nothing here locks its data
  * directory.
  *
- * A duration in --since goes by the machine's clock. After a jump, the job's steady clock disagrees
- * with every time that `history` and the rows show.
+ * --since goes by the machine's clock. Batch times may be ahead of it, and after a jump, the job's
+ * steady clock disagrees with every time that `history` and the rows show.
  *
  * @thread a single thread
  */
@@ -25,6 +25,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "job/past/batch_record.h"
 #include "job/past/folder.h"
 
 enum since_kind {
@@ -47,6 +48,9 @@ struct span_batch {
     uint64_t number;
     int64_t time_ms;
 };
+
+/** Return a batch with the time that --since goes by, which is not ahead of the clock. */
+struct span_batch span_batch_of(const struct past_batch *b);
 
 struct span {
     char *data;              /**< the job's data directory; absolute */

@@ -67,7 +67,7 @@ static int follow_script(struct timeline *t, const struct past_batch *b, struct 
         end_script(t, b->number > t->from.number ? b->number - 1 : t->from.number);
     }
     if (!is_same) {
-        t->from = (struct span_batch){b->index, b->number, b->time_ms};
+        t->from = span_batch_of(b);
     }
     past_script_deinit(&t->script);
     t->script = next;
@@ -78,7 +78,7 @@ static int follow_script(struct timeline *t, const struct past_batch *b, struct 
 static void add_event(struct timeline *t, const struct past_batch *b, const char *kind,
                       struct slice text)
 {
-    begin_entry(&t->events, kind, (struct span_batch){b->index, b->number, b->time_ms}, 1);
+    begin_entry(&t->events, kind, span_batch_of(b), 1);
     pack_slice(&t->events, "text", text);
 }
 

@@ -93,6 +93,7 @@ struct host_epoch commit_describe(const struct commit *c, const struct epoch *ep
         .number = epoch->number,
         .time_ms = epoch->time_ms,
         .shift_ms = epoch->shift_ms,
+        .lead_ms = epoch->lead_ms,
         .seed = epoch->seed,
         .latest_ms = job_has_virtual_clock(c->job) ? WATERMARK_END : epoch->machine_ms,
     };
@@ -150,8 +151,15 @@ static bool is_due(const struct commit *c, uint32_t output)
 
 static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t output)
 {
-    struct output_epoch of = {epoch->number,        epoch->time_ms,      epoch->clock_ms,
-                              epoch_is_last(epoch), epoch->is_time_used, &c->misfits.sink};
+    struct output_epoch of = {
+        .number = epoch->number,
+        .time_ms = epoch->time_ms,
+        .machine_ms = epoch->machine_ms,
+        .clock_ms = epoch->clock_ms,
+        .is_last = epoch_is_last(epoch),
+        .is_time_used = epoch->is_time_used,
+        .misfits = &c->misfits.sink,
+    };
     struct buffer *manifest = &c->manifests[output];
     OWNED_ROWS_READER reader = {0};
     commit_open_rows(c, output, &reader);

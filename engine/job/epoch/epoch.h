@@ -57,6 +57,7 @@ struct epoch {
     int64_t clock_ms;    /**< C(n) */
     int64_t shift_ms;    /**< T(n) minus T(n) on the steady scale */
     int64_t machine_ms;  /**< the machine's time at its beginning, for the times of records */
+    int64_t lead_ms;     /**< of T(n) over that time; 0 if it is behind, or as recorded.c says */
     int64_t elapsed_ms;  /**< since the previous epoch began, without time in suspension */
     int64_t early_ms;    /**< the cut is this much later than the machine's clock says */
     bool is_time_used;   /**< an epoch before a jump of the clock may have had the same T(n) */

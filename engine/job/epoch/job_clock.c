@@ -219,6 +219,7 @@ void job_clock_begin(struct job_clock *c, const struct job_clock_pace *pace,
     k->shift_ms -= catch_up(k->shift_ms, pace, passed_ms);
     next->shift_ms = k->shift_ms;
     next->machine_ms = c->now_ms;
+    next->lead_ms = max_i64(0, next->time_ms - c->now_ms);
     next->is_time_used = was_used(k, next->time_ms);
     next->early_ms = min_i64(c->early_ms, max_i64(0, next->time_ms - c->now_ms));
     next->elapsed_ms = pace->once || pace->is_virtual ? next->clock_ms - last->clock_ms

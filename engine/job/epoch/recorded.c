@@ -18,6 +18,9 @@ static void set_times(struct commit *c, const struct past_batch *b, struct epoch
     epoch->clock_ms = b->clock_ms;
     epoch->shift_ms = b->shift_ms;
     epoch->machine_ms = b->machine_ms;
+    /* Earlier releases made no allowance for the lead, and their batches must give the same rows.
+     */
+    epoch->lead_ms = past_find(b, PAST_LEAD, 0).data != NULL ? b->time_ms - b->machine_ms : 0;
     epoch->elapsed_ms = b->elapsed_ms;
     epoch->is_time_used = b->is_time_used;
     epoch->seed = b->seed;

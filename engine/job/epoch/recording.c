@@ -248,6 +248,9 @@ void recording_offer(struct recording *r, const struct epoch *epoch, bool is_sto
     b->records = r->results->counts.records;
     add_script(r, b);
     add_sections(r, b);
+    if (epoch->lead_ms > 0) {
+        past_add(b, PAST_LEAD, 0, slice_of(""));
+    }
     if (b->is_stored) {
         past_offer(past_of(r), b, r->results->counts.bytes);
     }

@@ -40,7 +40,8 @@ enum past_section_kind {
     PAST_CORRECTIONS = 17, /**< u64: the blob of the rows that this rebuild gave an output */
     PAST_LISTED = 18,      /**< likewise, of the rows that it listed as extra */
     PAST_PRESENCE = 19,    /**< of a source, by its number: u8, enum presence (epoch/outages.h) */
-    PAST_LAGS = 20         /**< the sources that were behind the clock (epoch/lags.h) */
+    PAST_LAGS = 20,        /**< the sources that were behind the clock (epoch/lags.h) */
+    PAST_LEAD = 21         /**< no bytes: the batch allowed for the lead of its batch time */
 };
 
 struct past_batch {
@@ -105,6 +106,12 @@ bool past_next_section(const struct past_batch *b, size_t *at, struct past_secti
 void past_add_rows(struct past_batch *b, uint32_t output, struct past_rows rows);
 /** @return all zero: the output had no rows */
 struct past_rows past_find_rows(const struct past_batch *b, uint32_t output);
+
+/** Return the time by which users find a batch: its batch time, but not ahead of the clock. */
+static inline int64_t past_batch_shown_ms(const struct past_batch *b)
+{
+    return b->is_virtual || b->time_ms < b->machine_ms ? b->time_ms : b->machine_ms;
+}
 
 /** Return the number of the store's newest batch once `b` has taken effect. */
 static inline uint64_t past_batch_stored_number(const struct past_batch *b)

@@ -1,13 +1,18 @@
 #include "job/start/meanings.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "job/start/readings.h"
 #include "pipeline/flow/identity_match.h"
 #include "pipeline/state/keys.h"
+
+#define LEAD_MS_MAX 10000 /* as in lua/tidemill/api/now.lua */
 
 static bool may_mean_history(const struct job *job, const struct identity *state)
 {
@@ -226,8 +231,38 @@ bool meanings_apply(struct job *job)
     return has_changed;
 }
 
+static bool names_clock(const char *text)
+{
+    return strstr(text, "mill.now") != NULL || strstr(text, "os.time") != NULL ||
+           strstr(text, "os.date") != NULL;
+}
+
+/* States may hold times that the first edition took from a batch time that led. */
+static void describe_lead(const struct job *job, const char *prefix, struct buffer *into)
+{
+    if (job_has_own_time(job) || job_reads_recorded(job) || readings_find_move(job) != MOVE_TO_V2) {
+        return;
+    }
+    const struct source_text *script = job->options.source;
+    bool may_read = names_clock(script->text);
+    for (uint32_t i = 0; i < script->modules.count; i++) {
+        may_read = may_read || names_clock(script->modules.items[i].text);
+    }
+    int64_t lead_ms = job->data->last.time_ms - clock_now_ms(&clock_machine);
+    if (may_read && lead_ms > LEAD_MS_MAX) {
+        (void)!buffer_printf(
+            into,
+            "%smill.now() and os.time() go back by %" PRId64 " s in v2, because the batch time is "
+            "ahead of the clock. States keep the times that they have got from them; --since with "
+            "a reload computes those again. If they are event times, new records are late until "
+            "the clock gets there, or until --reset-time OPERATOR\n",
+            prefix, lead_ms / 1000);
+    }
+}
+
 void meanings_describe(const struct job *job, const char *prefix, struct buffer *into)
 {
+    describe_lead(job, prefix, into);
     for (uint32_t i = 0; i < job->graph->stage_count; i++) {
         const struct identity *output = history_after(job, i);
         if (output != NULL) {

@@ -111,7 +111,9 @@ static void open_key(struct calls *c, const struct call_key *k)
     timers_cancel_all(&c->timers);
     timers_forget(&c->timers);
     if (c->rules.has_timers) {
-        set_timer(c, TIMER_UNNAMED, stored_timer(&c->rules, &k->times));
+        struct timer_setting unnamed = {.time_ms = stored_timer(&c->rules, &k->times),
+                                        .lead_ms = k->times.lead_ms};
+        timers_set(&c->timers, TIMER_UNNAMED, unnamed);
         c->is_damaged = !timers_read_named(&c->timers, k->times.named) || c->is_damaged;
     }
     if (c->rules.timeout_ms > 0) {
@@ -147,6 +149,7 @@ static void close_key(struct calls *c, struct call_key *k)
     bool is_by_clock = r->timeout_ms > 0 && !r->is_by_time;
     struct key_times left = {
         .deadline_ms = is_by_clock ? timeout_ms : timers_get(&c->timers, TIMER_UNNAMED).time_ms,
+        .lead_ms = timers_get(&c->timers, TIMER_UNNAMED).lead_ms,
         .timeout_ms = is_by_clock ? 0 : timeout_ms,
         .kind = is_by_clock ? DEADLINE_OF_TIMEOUT : DEADLINE_OF_TIMER,
         .latest_ms = keeps_latest(r) ? c->cursor.time_ms : 0,
@@ -157,7 +160,7 @@ static void close_key(struct calls *c, struct call_key *k)
         left.named = arena_slice(&c->chunk->h->arena, buffer_slice(&c->named));
     }
     k->has_new_timers = c->is_named || left.deadline_ms != k->times.deadline_ms ||
-                        left.timeout_ms != k->times.timeout_ms;
+                        left.lead_ms != k->times.lead_ms || left.timeout_ms != k->times.timeout_ms;
     k->has_later_record = left.latest_ms > k->times.latest_ms;
     k->times = left;
     find_bounds(&c->timers, k);
@@ -235,6 +238,12 @@ static uint64_t time_of_timer(const struct calls *c)
                                    : c->rules.now_ms;
 }
 
+/* How far the time of the running timer's call is ahead of the time at which the timer was due. */
+static uint64_t lead_of_call(const struct calls *c)
+{
+    return c->rules.has_one_clock || c->rules.has_event_time ? 0 : c->setting.lead_ms;
+}
+
 static void begin_timer(struct calls *c, uint32_t number)
 {
     struct call_cursor *at = &c->cursor;
@@ -254,8 +263,8 @@ static void begin_timer(struct calls *c, uint32_t number)
     at->timer_ms = max_u64(at->timer_ms, c->setting.time_ms);
     at->timer_calls++;
     c->shared->kind = number == TIMER_TIMEOUT ? MILL_CALL_TIMEOUT : MILL_CALL_TIMER;
-    c->shared->time_ms = shown(c, time_ms);
-    c->shared->woke_ms = shown(c, c->setting.time_ms);
+    c->shared->time_ms = shown(c, time_ms + lead_of_call(c));
+    c->shared->woke_ms = shown(c, c->setting.time_ms + c->setting.lead_ms);
     c->shared->key = name.data;
     c->shared->key_len = (uint32_t)name.size;
 }
@@ -339,7 +348,9 @@ static void undo_failed_call(struct calls *c)
     }
     if (c->shared->kind == MILL_CALL_TIMER) {
         timers_set(&c->timers, c->timer,
-                   (struct timer_setting){.time_ms = c->setting.time_ms, .waits = true});
+                   (struct timer_setting){.time_ms = c->setting.time_ms,
+                                          .lead_ms = c->setting.lead_ms,
+                                          .waits = true});
     } else if (c->shared->kind == MILL_CALL_TIMEOUT) {
         set_timer(c, TIMER_TIMEOUT, c->rules.now_ms + c->rules.timeout_ms);
     }
@@ -369,6 +380,7 @@ static void end_call(struct calls *c)
         c->rules.is_by_time ? call->kind != MILL_CALL_MIGRATION : call->kind == MILL_CALL_TIMER;
     if (is_timed && !(c->rules.only_frees && call->kind == MILL_CALL_TIMER)) {
         uint64_t time_ms = (uint64_t)((int64_t)call->time_ms - c->rules.offset_ms);
+        time_ms -= call->kind == MILL_CALL_TIMER ? lead_of_call(c) : 0;
         c->reached_ms = max_u64(c->reached_ms, time_ms + c->rules.is_by_time);
     }
 }
@@ -547,6 +559,15 @@ static void warn_of_1970(struct calls *c, double time_ms)
     }
 }
 
+/* How far the time that is given to wake_at is ahead of the clock's time that it stands for. */
+static uint64_t lead_of_basis(const struct calls *c)
+{
+    if ((c->shared->basis & MILL_FROM_TIMER) != 0 && c->shared->kind == MILL_CALL_TIMER) {
+        return lead_of_call(c);
+    }
+    return (c->shared->basis & MILL_FROM_BATCH_TIME) != 0 ? c->rules.lead_ms : 0;
+}
+
 uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct buffer *name)
 {
     struct calls *c = shared->calls;
@@ -559,6 +580,8 @@ uint32_t mill_call_wake(struct mill_call *shared, double time_ms, const struct b
     warn_of_1970(c, time_ms);
     double kept_ms = time_ms > 0 ? fmax(1, time_ms - (double)c->rules.offset_ms) : 0;
     struct timer_setting setting = {.time_ms = (uint64_t)fmin(kept_ms, TIMER_MS_MAX)};
+    setting.lead_ms = setting.time_ms > lead_of_basis(c) ? lead_of_basis(c) : 0;
+    setting.time_ms -= setting.lead_ms;
     uint32_t number = name == NULL ? TIMER_UNNAMED : timers_number(&c->timers, buffer_slice(name));
     if (number == TIMER_NONE || (shared->timer_count >= LIMIT_TIMERS_MAX && time_ms > 0 &&
                                  timers_get(&c->timers, number).time_ms == 0)) {

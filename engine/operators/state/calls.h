@@ -39,6 +39,8 @@ struct call_rules {
     uint64_t again_ms;    /**< as due_ms, for timers that are set in a timer's call */
     uint64_t earliest_ms; /**< time of a call that has no time of its own */
     int64_t offset_ms;    /**< the script's times minus the stored times; 0 with event time */
+    uint64_t lead_ms;     /**< of the batch time over the clock; 0 with event time */
+    bool has_one_clock;   /**< v2: of all times, only woke_at shows a timer's lead */
 };
 
 struct call_record {

@@ -617,7 +617,8 @@ static uint32_t count_needless(struct latest *l)
      */
     uint64_t time_ms = l->rights[l->right_count - 1].time_ms;
     bool is_end = l->chunk->task->watermark_ms == WATERMARK_END;
-    if (passed == l->right_count || (is_end && (int64_t)time_ms <= l->chunk->h->epoch.time_ms)) {
+    int64_t now_ms = l->chunk->h->epoch.time_ms - l->chunk->h->epoch.lead_ms;
+    if (passed == l->right_count || (is_end && (int64_t)time_ms <= now_ms)) {
         return l->right_count;
     }
     if (l->next_ms == 0) {

@@ -10,7 +10,8 @@ enum {
     HAS_NAMED = 4,
     OF_TIMER = 8,
     OF_TIMEOUT = 16,
-    FLAGS_END = 32
+    HAS_LEAD = 32,
+    FLAGS_END = 64
 };
 
 const struct value_type state_value_type = {.indexed_at = sizeof(uint64_t)};
@@ -27,6 +28,7 @@ static void read_extension(struct reader *in, struct key_times *times)
     times->latest_ms = (flags & HAS_LATEST) != 0 ? reader_u64(in) : 0;
     times->timeout_ms = (flags & HAS_TIMEOUT) != 0 ? reader_u64(in) : 0;
     times->named = (flags & HAS_NAMED) != 0 ? reader_string(in) : times->named;
+    times->lead_ms = (flags & HAS_LEAD) != 0 ? reader_u64(in) : 0;
     times->kind = (flags & OF_TIMER) != 0     ? DEADLINE_OF_TIMER
                   : (flags & OF_TIMEOUT) != 0 ? DEADLINE_OF_TIMEOUT
                                               : DEADLINE_UNKNOWN;
@@ -48,7 +50,8 @@ int state_value_read(struct slice bytes, struct state_value *v, struct error *e)
 void state_value_begin(const struct key_times *times, uint64_t indexed_ms, struct buffer *into)
 {
     int flags = (times->latest_ms > 0 ? HAS_LATEST : 0) |
-                (times->timeout_ms > 0 ? HAS_TIMEOUT : 0) | (times->named.size > 0 ? HAS_NAMED : 0);
+                (times->timeout_ms > 0 ? HAS_TIMEOUT : 0) |
+                (times->named.size > 0 ? HAS_NAMED : 0) | (times->lead_ms > 0 ? HAS_LEAD : 0);
     if (times->deadline_ms > 0 && times->kind != DEADLINE_UNKNOWN) {
         flags |= times->kind == DEADLINE_OF_TIMER ? OF_TIMER : OF_TIMEOUT;
     }
@@ -63,5 +66,6 @@ void state_value_begin(const struct key_times *times, uint64_t indexed_ms, struc
     if (rc == 0 && times->named.size > 0) {
         rc = bytes_add_string(into, times->named.data, times->named.size);
     }
+    rc = rc == 0 && times->lead_ms > 0 ? bytes_add_u64(into, times->lead_ms) : rc;
     check(rc == 0);
 }

@@ -4,7 +4,8 @@
  *     deadline u64, the type's u64, [extension], state
  *
  *     extension   0xc1 0x00 0x00, flags u8, then for each flag that is set:
- *                 1 latest u64;  2 timeout u64;  4 named timers, as a string (timers.h).
+ *                 1 latest u64;  2 timeout u64;  4 named timers, as a string (timers.h);
+ *                 32 the lead of the timer without a name, u64.
  *                 8: the deadline is a timer's;  16: it is a timeout's
  *     state       msgpack, with its version (pipeline/state/value_version.h). No version is 0
  *
@@ -26,6 +27,7 @@ enum deadline_kind { DEADLINE_UNKNOWN, DEADLINE_OF_TIMER, DEADLINE_OF_TIMEOUT };
 struct key_times {
     uint64_t deadline_ms; /**< of the timer without a name, or of a timeout by the clock */
     enum deadline_kind kind;
+    uint64_t lead_ms;    /**< of that timer: timers.h */
     uint64_t timeout_ms; /**< of a timeout in event time */
     uint64_t latest_ms;  /**< of the key's records, in the order of arrival */
     struct slice named;  /**< borrowed */

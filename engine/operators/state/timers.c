@@ -9,6 +9,8 @@
 #define NAMES_KEPT (2 * LIMIT_TIMERS_MAX)
 #define NAMES_MAX  (16 * LIMIT_TIMERS_MAX)
 
+#define HAS_LEAD ((uint64_t)1 << 63)
+
 static void add_item(struct timers *t)
 {
     t->items = memory_room(t->items, t->item_count, &t->item_capacity, sizeof *t->items);
@@ -193,11 +195,13 @@ bool timers_read_named(struct timers *t, struct slice list)
     struct reader in = reader_of(list);
     while (reader_left(&in) > 0) {
         uint64_t time_ms = reader_u64(&in);
+        uint64_t lead_ms = (time_ms & HAS_LEAD) != 0 ? reader_u64(&in) : 0;
         struct slice name = reader_string(&in);
         if (name.size == 0 || name.size > LIMIT_TIMER_NAME_BYTES || t->count > LIMIT_TIMERS_MAX) {
             return false;
         }
-        change(t, timers_number(t, name), (struct timer_setting){.time_ms = time_ms});
+        change(t, timers_number(t, name),
+               (struct timer_setting){.time_ms = time_ms & ~HAS_LEAD, .lead_ms = lead_ms});
     }
     return true;
 }
@@ -208,7 +212,9 @@ void timers_add_named(const struct timers *t, struct buffer *into)
     for (uint32_t i = 0; i < t->count && rc == 0; i++) {
         if (t->heap[i] >= TIMER_FIRST_NAMED) {
             struct slice name = timers_name(t, t->heap[i]);
-            rc = bytes_add_u64(into, timers_get(t, t->heap[i]).time_ms);
+            struct timer_setting s = timers_get(t, t->heap[i]);
+            rc = bytes_add_u64(into, s.time_ms | (s.lead_ms > 0 ? HAS_LEAD : 0));
+            rc = rc == 0 && s.lead_ms > 0 ? bytes_add_u64(into, s.lead_ms) : rc;
             rc = rc == 0 ? bytes_add_string(into, name.data, name.size) : rc;
         }
     }

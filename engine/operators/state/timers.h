@@ -6,7 +6,8 @@
  * timers by their encoded names, then the timeout. So the order never depends on when they were
  * set.
  *
- * Named timers are stored as a list of: time u64, name (pipeline/data/key.h) as a string.
+ * Named timers are stored as a list of: time u64, name (pipeline/data/key.h) as a string. If
+ * the time has its top bit set, the timer's lead u64 comes before the name.
  *
  * Pure. Owner: whoever runs a stage's shard.
  */
@@ -25,6 +26,8 @@ enum { TIMER_UNNAMED, TIMER_TIMEOUT, TIMER_FIRST_NAMED };
 
 struct timer_setting {
     uint64_t time_ms; /**< 0: the timer is not set */
+    /** The script has set it to a time that is this much later, from a batch time that led. */
+    uint64_t lead_ms;
     /** Consecutive timer calls that led to this timer without advancing the time. */
     uint16_t stalls;
     bool waits; /**< for the next epoch, even if it is due */
@@ -83,4 +86,4 @@ void timers_forget(struct timers *t);
 bool timers_read_named(struct timers *t, struct slice list);
 /** Append the list. The buffer must have room for TIMERS_NAMED_BYTES_MAX. */
 void timers_add_named(const struct timers *t, struct buffer *into);
-#define TIMERS_NAMED_BYTES_MAX ((size_t)LIMIT_TIMERS_MAX * (LIMIT_TIMER_NAME_BYTES + 12))
+#define TIMERS_NAMED_BYTES_MAX ((size_t)LIMIT_TIMERS_MAX * (LIMIT_TIMER_NAME_BYTES + 20))

@@ -140,11 +140,13 @@ static struct call_rules rules_of(const struct stage_chunk *c)
         .due_ms = with_state_timers_due(c->stage, t),
         .earliest_ms = not_negative(t->before_ms),
         .offset_ms = c->stage->event_count > 0 ? 0 : t->clock_offset_ms,
+        .lead_ms = c->stage->event_count > 0 ? 0 : (uint64_t)c->h->epoch.lead_ms,
+        .has_one_clock = settings_flag(&c->stage->settings, "has_one_clock"),
     };
     r.now_ms = r.is_by_time ? r.due_ms : (uint64_t)t->clock_ms;
-    /* Scripts see the batch time, so a later time has not passed for them, whatever the clock. */
+    /* Scripts of the first edition see the batch time, so a later time has not passed for them. */
     uint64_t seen_ms = not_negative(c->h->epoch.time_ms - r.offset_ms) + 1;
-    r.again_ms = !r.has_event_time && seen_ms < r.due_ms ? seen_ms : r.due_ms;
+    r.again_ms = !r.has_event_time && !r.has_one_clock && seen_ms < r.due_ms ? seen_ms : r.due_ms;
     return r;
 }
 

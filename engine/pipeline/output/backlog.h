@@ -19,7 +19,7 @@ struct output_backlog {
     uint64_t rows;
     uint64_t bytes;         /**< size of the backlog in the data directory */
     uint64_t bytes_max;     /**< the option `backlog`; 0: not set */
-    int64_t oldest_time_ms; /**< the batch time of the oldest epoch; 0: nothing waits */
+    int64_t oldest_time_ms; /**< when the oldest epoch began; 0: nothing waits */
     bool is_full;           /**< the backlog is full, so the job takes no input */
     bool drops_oldest;      /**< the option `when_full` */
     uint64_t dropped_rows;  /**< since the data directory has had the output */

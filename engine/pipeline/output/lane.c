@@ -54,7 +54,7 @@ static void note_first(struct lane *l, const struct manifest *m)
 {
     if (l->round.passed == 0) {
         l->first_epoch = m->epoch;
-        l->first_time_ms = m->time_ms;
+        l->first_time_ms = manifest_began_ms(m);
     }
 }
 

@@ -10,7 +10,8 @@ enum {
     VERSION_EXTENTS = 2,   /* it ends with extent_count */
     VERSION_ID = 3,        /* it ends with extent_count and id */
     VERSION_FIRST_ROW = 4, /* it ends with extent_count, id and first_row */
-    VERSION_LEFT = 5       /* settled_count and left follow those */
+    VERSION_LEFT = 5,      /* settled_count and left follow those */
+    VERSION_BEGAN = 6      /* machine_ms follows those */
 };
 
 int manifest_encode(const struct manifest *m, struct buffer *into)
@@ -20,6 +21,7 @@ int manifest_encode(const struct manifest *m, struct buffer *into)
                                             : VERSION_PLAIN;
     version = m->first_row > 0 ? VERSION_FIRST_ROW : version;
     version = m->left.size > 0 ? VERSION_LEFT : version;
+    version = manifest_began_ms(m) != m->time_ms ? VERSION_BEGAN : version;
     int rc = bytes_add_u8(into, version);
     rc = rc == 0 ? bytes_add_u8(into, m->kind) : rc;
     rc = rc == 0 ? bytes_add_u16(into, m->output) : rc;
@@ -39,7 +41,8 @@ int manifest_encode(const struct manifest *m, struct buffer *into)
         return rc;
     }
     rc = bytes_add_u64(into, m->settled_count);
-    return rc == 0 ? bytes_add_string(into, m->left.data, m->left.size) : rc;
+    rc = rc == 0 ? bytes_add_string(into, m->left.data, m->left.size) : rc;
+    return rc == 0 && version >= VERSION_BEGAN ? bytes_add_u64(into, (uint64_t)m->machine_ms) : rc;
 }
 
 int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
@@ -65,7 +68,8 @@ int manifest_decode(struct slice bytes, struct manifest *m, struct error *e)
     m->first_row = version >= VERSION_FIRST_ROW ? reader_u64(&in) : 0;
     m->settled_count = version >= VERSION_LEFT ? reader_u64(&in) : 0;
     m->left = version >= VERSION_LEFT ? reader_string(&in) : (struct slice){"", 0};
-    bool known = version >= VERSION_PLAIN && version <= VERSION_LEFT;
+    m->machine_ms = version >= VERSION_BEGAN ? (int64_t)reader_u64(&in) : 0;
+    bool known = version >= VERSION_PLAIN && version <= VERSION_BEGAN;
     bool good = known && !in.failed && reader_left(&in) == 0 && m->settled_count <= m->row_count;
     return good ? 0
                 : error_set(e, MILL_ECORRUPT,

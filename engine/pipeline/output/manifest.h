@@ -29,6 +29,7 @@ struct manifest {
     uint64_t epoch;
     uint64_t id; /**< of the epoch: output/batch_ids.h */
     int64_t time_ms;
+    int64_t machine_ms; /**< when the epoch began; 0: at time_ms. Read it with manifest_began_ms */
     bool is_keyed;      /**< rows are pairs */
     uint64_t first_row; /**< its first row's number in the whole output, from 1; 0: not counted */
     uint64_t row_count;
@@ -45,6 +46,11 @@ struct manifest {
     struct slice left;
     uint64_t settled_count; /**< rows that are not among them */
 };
+
+static inline int64_t manifest_began_ms(const struct manifest *m)
+{
+    return m->machine_ms != 0 ? m->machine_ms : m->time_ms;
+}
 
 int manifest_encode(const struct manifest *m, struct buffer *into)
     __attribute__((warn_unused_result));

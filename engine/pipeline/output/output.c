@@ -54,6 +54,7 @@ struct manifest output_manifest(const struct output *o, const struct output_epoc
         .epoch = epoch->number,
         .id = batch_ids_of(o->env->ids, epoch->number),
         .time_ms = epoch->time_ms,
+        .machine_ms = epoch->machine_ms,
         .is_keyed = o->graph->is_keyed,
         .first_row = o->next_row,
         .label = {o->graph->label, strlen(o->graph->label)},

@@ -77,6 +77,7 @@ struct output_env {
 struct output_epoch {
     uint64_t number;
     int64_t time_ms;
+    int64_t machine_ms;          /**< when it began, by the machine's clock */
     int64_t clock_ms;            /**< only differences between its values have a meaning */
     bool is_last;                /**< the output must publish all rows that are still hidden */
     bool is_time_used;           /**< the machine's clock went back, so time_ms may not be unique */

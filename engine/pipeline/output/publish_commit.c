@@ -77,7 +77,7 @@ static void drop_passed(struct publisher *p, struct lane *l)
             continue;
         }
         l->first_epoch = m.epoch;
-        l->first_time_ms = m.time_ms;
+        l->first_time_ms = manifest_began_ms(&m);
         if (l->round.passed == 0 || l->bytes <= l->bytes_max || count++ == DROP_COUNT_MAX) {
             return;
         }

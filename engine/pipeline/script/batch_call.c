@@ -312,6 +312,7 @@ int batch_call(struct batch_caller *c, uint32_t output, const struct manifest *m
     lua_pushnumber(L, (double)m->epoch);
     heap_lower(&c->lua.heap);
     c->control.time_ms = (double)m->time_ms;
+    c->control.lead_ms = (double)(m->time_ms - manifest_began_ms(m));
     c->control.op = c->graph->outputs[output].operator_id;
     const struct settings *settings = &c->graph->outputs[output].settings;
     rc = batch_caller_call(c, 5, (int64_t)settings_count(settings, "timeout_ms"), e);

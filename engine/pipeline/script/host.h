@@ -100,6 +100,7 @@ struct host_epoch {
     uint64_t attempt; /**< goes up by one with each epoch, and whenever an epoch runs again */
     int64_t time_ms;
     int64_t shift_ms; /**< time_ms minus this increases, whatever the machine's clock does */
+    int64_t lead_ms;  /**< time_ms minus this is not ahead of the machine's clock */
     uint64_t seed;
     uint32_t first_shard; /**< in a cluster: tells this instance's records from those of others */
     const struct host_skip *skips; /**< borrowed until the epoch ends */

@@ -49,7 +49,7 @@ static int64_t written_ms(void *owner)
     struct source_reader *reader = h->position.reader;
     bool is_file = h->time_context.text.size > 0 && reader->ops->written_ms != NULL;
     int64_t ms = is_file ? reader->ops->written_ms(reader) : 0;
-    return ms > 0 ? ms : h->epoch.time_ms;
+    return ms > 0 ? ms : h->epoch.time_ms - h->epoch.lead_ms;
 }
 
 static void say(void *owner, struct slice time, const char *message)

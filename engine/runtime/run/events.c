@@ -99,6 +99,7 @@ static void call(struct events *x, uint32_t index, const struct event *event)
         push_info(x, c->lua.L, event);
         heap_lower(&c->lua.heap);
         c->control.time_ms = (double)event->time_ms;
+        c->control.lead_ms = (double)(event->time_ms - x->now_ms);
         rc = batch_caller_call(c, 3, LIMIT_HANDLER_MS, &e);
     }
     if (rc == MILL_EDEADLINE) {
@@ -124,6 +125,7 @@ void events_started(struct events *x, const struct epoch *epoch)
 {
     struct event event = {
         .kind = EVENT_BATCH_STARTED, .epoch = epoch->number, .time_ms = epoch->time_ms};
+    x->now_ms = epoch->machine_ms;
     tell(x, &event);
 }
 
@@ -142,6 +144,7 @@ void events_ended(struct events *x, const struct epoch_last *last, const char *r
                   const struct error *e)
 {
     struct event event = {.epoch = last->number, .time_ms = last->time_ms};
+    x->now_ms = job_has_own_time(x->job) ? last->time_ms : clock_now_ms(&clock_machine);
     if (e != NULL) {
         event.kind = EVENT_ERROR;
         event.text = e->message;

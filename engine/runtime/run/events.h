@@ -13,6 +13,7 @@ struct events {
     const struct job *job;            /**< borrowed */
     struct batch_caller caller;       /**< of the control state */
     bool is_over[LIMIT_HANDLERS_MAX]; /**< by handler: whether it was stopped */
+    int64_t now_ms;                   /**< the job's clock, for the handlers that run next */
 };
 
 /** The job is open. */

@@ -62,6 +62,7 @@ void stats_add(struct stats *s, const struct driver *d, const struct epoch_repor
         s->heads = memory_zero(stages, sizeof *s->heads);
         s->loops = memory_zero(d->job->graph->segment_count + 1, sizeof *s->loops);
     }
+    s->began_ms = d->epoch.machine_ms;
     accounting_add(s->operators, counts->operators, operators);
     accounting_add(s->heads, counts->heads, stages);
     add_loops(s->loops, counts->loops, d->job->graph->segment_count);

@@ -24,6 +24,7 @@ struct stats {
     uint32_t code_count;            /**< of operators */
     bool wants_code;                /**< a client asked: update `code` after this epoch */
     struct epoch_report last;       /**< the newest committed epoch */
+    int64_t began_ms;               /**< of that epoch, by the machine's clock */
     struct refusal_ratio refusals[LIMIT_OUTPUTS_MAX]; /**< by output */
     uint64_t epochs;                                  /**< since the script began */
 };

@@ -30,9 +30,12 @@ const char *stats_id(struct stats *s, const struct job *job, uint32_t operator_i
 static void pack_batch(const struct stats *s, const struct driver *d, struct buffer *b)
 {
     const struct epoch_report *r = &s->last;
-    pack_map(b, 11);
+    int64_t stored_ms =
+        d->last.time_ms == 0 ? 0 : d->last.clock_ms + d->commit.clock.kept.offset_ms;
+    pack_map(b, 12);
     pack_number(b, "epoch", (double)(s->epochs > 0 ? r->epoch : d->last.number));
     pack_number(b, "time", (double)(s->epochs > 0 ? r->time_ms : d->last.time_ms));
+    pack_number(b, "began", (double)(s->epochs > 0 ? s->began_ms : stored_ms));
     pack_number(b, "records", (double)r->records);
     pack_number(b, "bytes", (double)r->sum.bytes);
     pack_number(b, "rows", (double)r->sum.rows);

@@ -18,6 +18,7 @@ local presence = require "tidemill.analysis.presence"
 local repeatable = require "tidemill.analysis.repeatable"
 local set_of = require("tidemill.values.collections").set_of
 local texts = require "tidemill.analysis.texts"
+local wake_times = require "tidemill.analysis.wake_times"
 
 local M = { has_case = texts.has_case, hides_case = texts.hides_case }
 
@@ -127,6 +128,11 @@ end
 ---@param n integer the argument that is the state object
 ---@return boolean
 function Summary:may_lose_default(n) return defaults.may_be_lost(self:effects().frames, n) end
+
+--- Its calls of wake_at, with what their times are computed from.
+---@param n integer the argument that is the state object
+---@return tidemill.WakeTime[]
+function Summary:wake_times(n) return wake_times.find(self:effects().frames, n) end
 
 --- Its changes of lists in the fields of its arguments, which a view would lose.
 ---@return tidemill.ListChange[]

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
 local doubts = require "tidemill.api.doubts"
 local marks = require "tidemill.values.marks"
+local now_of = require("tidemill.api.now").clock_of
 local numbers = require "tidemill.values.numbers"
 local options = require "tidemill.api.options"
 local strings = require "tidemill.api.strings"
@@ -25,13 +26,6 @@ local UNSEEN = "%s calls mill.%s in a way that could not be seen at the start, s
 --- Then it has the earliest time, in ms since 1970, at which one of their answers changes.
 M.due = abi.ffi.new("double[1]", math.huge)
 local due = M.due
-
---- The job's clock: the machine's time when the batch began. The batch time may be ahead of that,
---- or up to an interval behind.
----@param control table|ffi.cdata* struct mill_control
----@return number ms
-local function now_of(control) return control.time_ms - (control.lead_ms or 0) end
-M.now_of = now_of
 
 ---@param time any
 ---@return number ms

@@ -8,6 +8,7 @@ local arithmetic = require "tidemill.values.arithmetic"
 local editions = require "tidemill.api.editions"
 local lists = require "tidemill.values.lists"
 local merged = require("tidemill.values.collections").merged
+local now = require "tidemill.api.now"
 local packing = require "tidemill.values.packing"
 local script_text = require "tidemill.api.script_text"
 local spelling = require "tidemill.values.spelling"
@@ -109,22 +110,23 @@ end
 local function make_clock()
    local first
    return function()
-      local now = os.clock()
-      if not traversal.is_loading() then return now end
-      first = first or now
-      return now - first
+      local seconds = os.clock()
+      if not traversal.is_loading() then return seconds end
+      first = first or seconds
+      return seconds - first
    end
 end
 
-local function make_os(control, allowed)
+local function make_os(spec)
    local date, time = os.date, os.time
+   local for_time, for_date = now.reader(spec, "os.time()"), now.reader(spec, "os.date()")
    local library = setmetatable({ clock = make_clock() }, { __index = os })
-   return closed("os", library, allowed, {
+   return closed("os", library, spec.allowed, {
       time = function(t)
          if t then return time(t) end
-         return math.floor(control.time_ms / 1000)
+         return math.floor(for_time() / 1000)
       end,
-      date = function(format, t) return date(format, t or math.floor(control.time_ms / 1000)) end,
+      date = function(format, t) return date(format, t or math.floor(for_date() / 1000)) end,
       difftime = os.difftime,
    })
 end
@@ -250,7 +252,7 @@ function M.make(spec, mill)
    env.string = make_string()
    env.utf8 = merged(utf8)
    env.math = make_math(spec.control)
-   env.os = make_os(spec.control, spec.allowed)
+   env.os = make_os(spec)
    env.io = closed("io", io, spec.allowed)
    env.load = make_load(env)
    env.loadstring = env.load

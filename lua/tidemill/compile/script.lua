@@ -119,12 +119,12 @@ end
 --- Run the script with the same time, random numbers and order of pairs in every state.
 local function run_alike(spec, chunk)
    local control = spec.control
-   local time_ms, chance = control.time_ms, control.random[1]
-   control.time_ms, control.random[1] = spec.time_ms or 0, 0
+   local time_ms, lead_ms, chance = control.time_ms, control.lead_ms, control.random[1]
+   control.time_ms, control.lead_ms, control.random[1] = spec.time_ms or 0, 0, 0
    traversal.set_loading(true)
    local ok, job = (spec.call or xpcall)(chunk, describe_error(spec.path))
    traversal.set_loading(false)
-   control.time_ms, control.random[1] = time_ms, chance
+   control.time_ms, control.lead_ms, control.random[1] = time_ms, lead_ms, chance
    return ok, job
 end
 

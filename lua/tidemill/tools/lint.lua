@@ -180,6 +180,7 @@ local function findings_in_v2(spec, first)
    if has_loaded then
       M.find_refusals(moved, plan)
       edition.trace_keys(plan)
+      edition.trace_clock(plan)
       return plan.job.edition.findings
    end
    local text, findings = tostring(plan):match("[^\n]*"), first.job.edition.findings

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "base/min_max.h"
 #include "change/fork/reach.h"
 #include "job/epoch/recording.h"
 #include "job/past/journal.h"
@@ -26,13 +27,25 @@ static bool has_time(const struct rebuild_scope *s, const struct rebuild_need *n
     return has;
 }
 
-static void look_at(const struct rebuild_scope *s, const struct past_batch *b, struct start *starts)
+/*
+ * A need of the clock is a batch time. Keys expire by the steady clock, though, and after a backlog
+ * a span of batch time has fewer batches than that span of the clock.
+ */
+static int64_t reached_ms(const struct past_batch *b, const struct past_batch *newest)
 {
-    struct span_batch at = {b->index, b->number, b->time_ms};
+    bool leads = past_batch_shown_ms(newest) < newest->time_ms;
+    return leads ? max_i64(b->time_ms, newest->time_ms - (newest->clock_ms - b->clock_ms))
+                 : b->time_ms;
+}
+
+static void look_at(const struct rebuild_scope *s, const struct past_batch *b,
+                    const struct past_batch *newest, struct start *starts)
+{
+    struct span_batch at = span_batch_of(b);
     for (uint32_t i = 0; i < s->need_count; i++) {
         const struct rebuild_need *n = &s->needs[i];
         bool is_timed = n->kind == NEED_EVENT_TIME;
-        int64_t value = n->kind == NEED_BATCH ? (int64_t)b->number : b->time_ms;
+        int64_t value = n->kind == NEED_BATCH ? (int64_t)b->number : reached_ms(b, newest);
         if (starts[i].batch.index == 0 &&
             (is_timed ? has_time(s, n, b, false) : value >= n->from)) {
             starts[i].batch = at;
@@ -49,12 +62,14 @@ static int find_starts(const struct span *all, const struct rebuild_scope *s, st
 {
     OWNED_JOURNAL journal;
     const struct past_batch *b = NULL;
-    int rc = 1;
+    OWNED_PAST_BATCH newest;
+    past_batch_init(&newest);
+    int rc = journal_last(all->folder, &newest, e);
     journal_reader_open(&journal, all->folder, all->first.index);
-    while (journal.next <= all->linked && (rc = journal_next(&journal, &b, e)) == 1) {
+    while (rc >= 0 && journal.next <= all->linked && (rc = journal_next(&journal, &b, e)) == 1) {
         if (!b->is_note) {
-            look_at(s, b, starts);
-            *last = (struct span_batch){b->index, b->number, b->time_ms};
+            look_at(s, b, &newest, starts);
+            *last = span_batch_of(b);
         }
     }
     return rc < 0 ? rc : 0;

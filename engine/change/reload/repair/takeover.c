@@ -251,8 +251,15 @@ static int add_corrections(struct job *job, const struct takeover_plan *plan,
     struct misfits misfits;
     misfits_open(&misfits, job->graph, job->data->spill);
     misfits_begin(&misfits, &(struct host_epoch){.number = record->number, .is_retry = true}, 0);
-    struct output_epoch epoch = {record->number, record->time_ms, record->clock_ms, true,
-                                 true,           &misfits.sink};
+    struct output_epoch epoch = {
+        .number = record->number,
+        .time_ms = record->time_ms,
+        .machine_ms = job_has_own_time(job) ? record->time_ms : clock_now_ms(&clock_machine),
+        .clock_ms = record->clock_ms,
+        .is_last = true,
+        .is_time_used = true,
+        .misfits = &misfits.sink,
+    };
     int rc = 0;
     for (uint32_t i = 0; i < job->output_count && i < LIMIT_OUTPUTS_MAX && rc == 0; i++) {
         struct rows_extent extent = {.row_count = plan->row_counts[i]};

@@ -10,6 +10,15 @@ local READS = "the name of a field, or a function; omit it to use the value itse
 return {
    summary = "The functions of `mill` for arguments, records and aggregates.",
    differences = {
+      one_clock = {
+         of = "`mill.now()`, or `os.time()` or `os.date()` without a time, in a function",
+         v1 = "it is the [batch time](clock.md#batch-time), with a warning when that is far ahead "
+            .. "of the clock.",
+         v2 = "it is the machine's time at which the batch began. Several batches may have the "
+            .. "same time, and it is no multiple of the interval.",
+         write = "For a time that differs in each batch, use the one that `transform` or "
+            .. "`for_each_batch` passes to its function.",
+      },
       large_integers = {
          of = "A field or key beyond 2^53",
          v1 = "it computes as in C: `/` drops the fraction, and overflow wraps around. Beyond 64 "
@@ -82,11 +91,12 @@ return {
             page = "jobs.md#secrets",
          },
          now = {
-            summary = "Returns the batch time, in milliseconds since 1970.",
+            summary = "Returns the machine's time at which the batch began, in milliseconds "
+               .. "since 1970.",
             parameters = {},
             result = "number",
             example = "events:map(function(e) return mill.with(e, { seen = mill.now() }) end)",
-            page = "mill.md",
+            page = "clock.md#the-time-in-a-script",
          },
          passed = {
             summary = "Returns whether the job's clock has reached a time. A changing row is "

@@ -93,7 +93,8 @@ local function text_of(o, rows, left_out, batch)
          .. "in the job's data directory.\n\n%s"):format(left_out, body)
    end
    return message.write {
-      from = o.sender, to = o.recipients, subject = subject, body = body, time_ms = batch.time_ms,
+      from = o.sender, to = o.recipients, subject = subject, body = body,
+      time_ms = math.min(batch.time_ms, mill.now()), -- the batch time may be ahead of the clock
       id = table.concat({ batch.id, batch.name, subject, body }, "\n"),
    }
 end

@@ -1,6 +1,7 @@
 --- The lint rule of `--edition 2`: the lines of a script that v2 would treat differently.
 local editions = require "tidemill.api.editions"
 local lineage = require "tidemill.compile.lineage"
+local moments = require "tidemill.api.moments"
 local readings = require "tidemill.compile.readings"
 
 local M = {}
@@ -10,6 +11,17 @@ local M = {}
 function M.trace_keys(plan)
    local traced = lineage.new(plan)
    for _, stage in ipairs(plan.stages) do readings.of(traced, stage.node) end
+end
+
+--- Add the findings about functions that read the time. A start has no need to look for them.
+---@param plan table
+function M.trace_clock(plan)
+   for _, operator in ipairs(plan.operators) do
+      local node = operator.node
+      local functions = { node.fn or false, node.other_fns or false }
+      for _, part in ipairs(node.parts or {}) do functions[#functions + 1] = part.fn end
+      if moments.of(functions).reads_clock then editions.follows("one_clock", node) end
+   end
 end
 
 --- V201: another meaning. V202: a refusal.
