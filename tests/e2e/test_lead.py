@@ -122,7 +122,8 @@ TIMERS = """lines:key_by(function(line) return line end):map_with_state(function
 end):named("timers"):to_files("out")"""
 
 
-@pytest.mark.parametrize("editions", [(2, 2)], ids=["v2"])
+@pytest.mark.parametrize("editions", [pytest.param((1, 1), marks=pytest.mark.gate), (2, 2), (1, 2)],
+                         ids=["first", "v2", "moved"])
 def test_timers_are_neither_late_nor_early(place, editions):
     body = TIMERS % (now_ms() + 3 * HOUR_MS)
     write_job(place, editions[0], body)

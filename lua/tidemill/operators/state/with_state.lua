@@ -13,6 +13,7 @@ local state = require "tidemill.operators.state.state"
 local summary = require "tidemill.analysis.summary"
 local time_order = require "tidemill.operators.state.time_order"
 local timed_joins = require "tidemill.operators.state.timed_joins"
+local timer_bases = require "tidemill.operators.state.timer_bases"
 local traced = require "tidemill.api.stages.traced"
 local unsaved = require "tidemill.operators.state.unsaved"
 local waiting = require "tidemill.operators.state.waiting"
@@ -41,6 +42,7 @@ local function make_state(linker, node)
       is_frank = captured and known:commits(PROTOCOL), is_quiet = is_quiet,
       has_timers = node.has_timers, migration = migration.of(linker, node), outer = known:reach(),
       check_unsaved = check_unsaved, check_missing = check_missing,
+      find_basis = timer_bases.finder(known, node, linker.control),
    })
    return made
 end
@@ -277,7 +279,7 @@ return {
          settings = {
             timeout_ms = node.timeout or 0, has_timers = node.has_timers or false,
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
-            checks_order = node.checks_order,
+            checks_order = node.checks_order, has_one_clock = timer_bases.has_one_clock(node),
             joins_latest = node.joins_latest, takes_values = not node.joins_latest,
             reads_table = node.reads_table,
          },
