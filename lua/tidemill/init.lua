@@ -95,7 +95,8 @@ function M.make(spec)
          'mill.secret: needs the name of an environment variable, such as "KAFKA_PASSWORD"')
    end
 
-   mill.now = now.reader(spec, "mill.now()")
+   local seen = { control = now.view(spec, "mill.now()") }
+   function mill.now() return seen.control.time_ms end
 
    --- The name of the file (or other input) from which the current record came, and its offset.
    function mill.source()

@@ -165,11 +165,27 @@ def test_stats_tell_when_batches_began(place):
     running.wait_for_handler().signal(signal.SIGTERM).wait().exits(0)
 
 
+def test_the_backlog_of_an_output_has_an_age(place):
+    write_job(place, 1, 'lines:to_files("out")')
+    run_lines(place, "a", "abcd")
+    write_job(place, 1, """lines:to_files("out")
+       lines:for_each_batch(function() error("down") end, { backlog = "1MiB" })""")
+    place.write("in/b", "e\n")
+    before = now_ms()
+    running = place.start("run", "job.lua")
+    wait_until(lambda: place.run("stats", "job").code == 0, "the job's answer")
+    place.append("job.lua", "-- a reload ends the batch\n")
+    place.run("reload", "job").exits(0)
+    wait_until(lambda: stats(place)["outputs"][1]["age"] > 0, "an age")
+    check(stats(place)["outputs"][1]["age"] <= now_ms() - before, "the rows are too old")
+    running.kill()
+
+
 def test_a_rebuild_has_all_keys_that_the_clock_has_not_expired(place):
     body = """lines:drop_duplicates(function(line) return %s end, { within = "1h" })
        :named("seen"):to_files("out")"""
     write_job(place, 2, body % "line")
     run_lines(place, "a", "abcdefg")
-    write_job(place, 2, body % "line:lower()")
+    write_job(place, 2, body % "line:upper()")
     run_lines(place, "b", "Ah")
     check_equal(rows(place), list("abcdefgh"), "rows")

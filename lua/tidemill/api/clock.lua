@@ -27,6 +27,8 @@ local UNSEEN = "%s calls mill.%s in a way that could not be seen at the start, s
 M.due = abi.ffi.new("double[1]", math.huge)
 local due = M.due
 
+M.now_of = now_of
+
 ---@param time any
 ---@return number ms
 local function to_ms(time)

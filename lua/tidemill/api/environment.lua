@@ -119,14 +119,14 @@ end
 
 local function make_os(spec)
    local date, time = os.date, os.time
-   local for_time, for_date = now.reader(spec, "os.time()"), now.reader(spec, "os.date()")
+   local for_time, for_date = now.view(spec, "os.time()"), now.view(spec, "os.date()")
    local library = setmetatable({ clock = make_clock() }, { __index = os })
    return closed("os", library, spec.allowed, {
       time = function(t)
          if t then return time(t) end
-         return math.floor(for_time() / 1000)
+         return math.floor(for_time.time_ms / 1000)
       end,
-      date = function(format, t) return date(format, t or math.floor(for_date() / 1000)) end,
+      date = function(format, t) return date(format, t or math.floor(for_date.time_ms / 1000)) end,
       difftime = os.difftime,
    })
 end

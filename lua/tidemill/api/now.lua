@@ -28,11 +28,14 @@ local function rounded(ms)
       or ("%.0f days"):format(seconds / 86400)
 end
 
---- Make the function that tells the time to the script that is being loaded.
+--- Make the table whose `time_ms` is the time for the script that is being loaded.
+---
+--- The stored lineage of a state has the code of mill.now, os.time and os.date, so with other
+--- code an upgrade would take such states for changed. That is why they only read this field.
 ---@param spec table of the script's run
 ---@param name string what the script calls, for the warning
----@return fun(): number ms
-function M.reader(spec, name)
+---@return { time_ms: number }
+function M.view(spec, name)
    local control, edition, has_warned = spec.control, editions.current(), false
 
    local function warn()
@@ -42,11 +45,13 @@ function M.reader(spec, name)
          LEADS:format(label and label .. ": " or "", name, rounded(control.lead_ms)))
    end
 
-   return function()
+   local function read()
       if editions.follows_in_data("one_clock", edition) then return (clock_of(control)) end
       if not has_warned and (control.lead_ms or 0) > LEAD_MS_MAX then warn() end
       return control.time_ms
    end
+
+   return setmetatable({}, { __index = read })
 end
 
 return M

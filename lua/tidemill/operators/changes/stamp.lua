@@ -2,8 +2,8 @@
 ---
 --- Changing rows go through a stage that stores them with their stamps, as a lookup's do
 --- (passing.lua). So they keep them when later steps compute the rows again.
+local clock = require "tidemill.api.clock"
 local latest = require "tidemill.operators.changes.latest"
-local now = require "tidemill.api.now"
 local options = require "tidemill.api.options"
 local passing = require "tidemill.operators.changes.passing"
 local records = require "tidemill.values.records"
@@ -22,7 +22,7 @@ end
 ---@return any
 local function stamped(v, name, control)
    check_record(v)
-   return (records.with(v, { [name] = now.clock_of(control) }))
+   return (records.with(v, { [name] = clock.now_of(control) }))
 end
 
 ---@param w table
