@@ -4,7 +4,8 @@
 --   tidemill run --once scripts/patients.lua
 --
 -- input   a folder of CSV files, header time,patient,sign,value (data/vitals/)
--- output  a folder for JSON rows {patient, sign, status, time}; else they are printed
+-- output  a folder for JSON rows {patient, sign, status, time}, which appear within a minute;
+--         else they are printed
 --
 -- Silence is measured by the clock, not in event time, which stands still if all sensors fail.
 local mill = require "tidemill.v2"
@@ -42,7 +43,7 @@ local changes = job:file_stream(mill.arg("input", mill.beside("data/vitals/")),
    :map_to_pair(judge)
    :map_with_state(watch):named("sensors")
 
-if output then changes:to_files(output) else changes:print(100) end
+if output then changes:to_files(output, { roll = "1m" }) else changes:print(100) end
 
 local function row(status, time)
    return { patient = "ann", sign = "pulse", status = status, time = time }
