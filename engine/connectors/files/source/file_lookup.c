@@ -8,7 +8,7 @@
 
 #define NS_PER_S 1000000000
 
-enum { KEY_FOLDER, KEY_INODE, KEY_TIME, KEY_ORIGINAL, KEYS_OF_FILE };
+enum { KEY_FOLDER, KEY_NAME, KEY_INODE, KEY_TIME, KEY_ORIGINAL, KEYS_OF_FILE };
 
 struct lookup_entry {
     uint32_t key;  /* 0: the entry is in no slot */
@@ -36,6 +36,23 @@ uint32_t file_lookup_parent_key(const char *path)
 uint32_t file_lookup_inode_key(uint64_t inode)
 {
     return lookup_key(&inode, sizeof inode, KEY_INODE);
+}
+
+uint32_t file_lookup_gone_key(const struct file_identity *id)
+{
+    uint64_t both[] = {id->inode, (uint64_t)id->birth_ns};
+    return lookup_key(both, id->birth_ns == FILE_BIRTH_UNKNOWN ? sizeof *both : sizeof both,
+                      KEY_INODE);
+}
+
+uint32_t file_lookup_name_key(const char *name, bool is_listed)
+{
+    return lookup_key(name, strlen(name), is_listed ? KEY_NAME : KEYS_OF_FILE);
+}
+
+uint32_t file_lookup_copies_key(uint32_t serial)
+{
+    return lookup_key(&serial, sizeof serial, KEY_ORIGINAL);
 }
 
 uint32_t file_lookup_time_key(int64_t mtime_ns)
@@ -80,13 +97,14 @@ static void set_key(struct file_lookup *l, uint32_t at, uint32_t key)
 static void set_keys(struct file_lookup *l, struct file_registry *r, uint32_t file)
 {
     const struct known_file *f = &r->files[file];
-    const struct known_file *original =
-        f->copy_of == 0 ? NULL : file_registry_find(r, f->copy_of - 1);
     uint32_t at = file * KEYS_OF_FILE;
     set_key(l, at + KEY_FOLDER, file_lookup_parent_key(f->name));
-    set_key(l, at + KEY_INODE, file_lookup_inode_key(f->identity.inode));
+    set_key(l, at + KEY_NAME, file_lookup_name_key(f->name, f->is_listed));
+    set_key(l, at + KEY_INODE,
+            f->is_listed ? file_lookup_inode_key(f->identity.inode)
+                         : file_lookup_gone_key(&f->identity));
     set_key(l, at + KEY_TIME, known_file_is_lost(f) ? file_lookup_time_key(f->mtime_ns) : 0);
-    set_key(l, at + KEY_ORIGINAL, original == NULL ? 0 : file_lookup_parent_key(original->name));
+    set_key(l, at + KEY_ORIGINAL, f->copy_of == 0 ? 0 : file_lookup_copies_key(f->copy_of - 1));
 }
 
 void file_lookup_fill(struct file_lookup *l, struct file_registry *r)
@@ -112,10 +130,12 @@ void file_lookup_update(struct file_lookup *l, struct file_registry *r, uint32_t
     }
 }
 
-void file_lookup_find(const struct file_lookup *l, uint32_t key, struct file_numbers *found)
+void file_lookup_find(const struct file_lookup *l, uint32_t key, uint32_t max,
+                      struct file_numbers *found)
 {
-    for (uint32_t at = *lookup_slot(l, key); at != 0; at = l->entries[at - 1].next) {
+    for (uint32_t at = *lookup_slot(l, key); at != 0 && max > 0; at = l->entries[at - 1].next) {
         if (l->entries[at - 1].key == key) {
+            max--;
             file_numbers_add(found, (at - 1) / KEYS_OF_FILE);
         }
     }

@@ -9,12 +9,8 @@
 #include "base/memory.h"
 #include "connectors/files/source/file_copies.h"
 #include "connectors/files/source/file_recognize.h"
-#include "connectors/files/source/folder_events.h"
 #include "connectors/files/source/last_line.h"
 #include "connectors/files/source/unready_files.h"
-
-#define LARGE_US       1000 /* a folder is large if listing it takes longer */
-#define LISTINGS_APART 100  /* listing a quiet folder takes at most 1% of the time */
 
 /* Refuses files that shrank, unless another file has the bytes that were read from them. */
 static void refuse_shrunk(struct file_watch *w)
@@ -147,10 +143,11 @@ static void count_unread_folders(struct file_watch *w, const struct texts *names
 
 /* A pattern without stars names one file, whose folder may hold anything else. Looking into
  * subfolders takes time, so that is done only if their number has changed. */
-static void note_subfolders(struct file_watch *w, const struct folder_rest *rest)
+void file_poll_note_subfolders(struct file_watch *w, const struct folder_rest *rest)
 {
     bool has_its_file = w->list.count > 0 && strpbrk(w->pattern, "*?") == NULL;
-    uint32_t count = has_its_file ? 0 : rest->folders.count + rest->links.count;
+    uint32_t count =
+        has_its_file || w->ignores_folders ? 0 : rest->folders.count + rest->links.count;
     if (count == w->folder_count) {
         return;
     }
@@ -169,7 +166,7 @@ static int read_folder(struct file_watch *w, struct error *e)
     int rc = file_list_read_more(&w->list, w->folder, "", w->pattern,
                                  w->ignores_folders ? NULL : &rest, e);
     file_list_sort(&w->list);
-    note_subfolders(w, &rest);
+    file_poll_note_subfolders(w, &rest);
     folder_rest_deinit(&rest);
     return rc;
 }
@@ -231,36 +228,13 @@ int file_poll_take(struct file_watch *w, const struct file_moment *when, struct 
     return rc;
 }
 
-/* Listing a small folder costs less than asking the kernel for events. A large folder is sometimes
- * listed without an event, because writes to a memory-mapped file cause no events. */
-static bool is_quiet(struct file_watch *w)
-{
-    int64_t since_us = clock_elapsed_us() - w->listed_us;
-    if (!w->was_listed || w->cost_us < LARGE_US || w->list.has_links || w->refused.code != 0) {
-        return false;
-    }
-    if (w->events == NULL) {
-        w->events = folder_events_open(w->folder); /* this listing finds the earlier changes */
-        return false;
-    }
-    bool has_changed = folder_events_take(w->events);
-    if (has_changed) {
-        folder_events_close(w->events);
-        w->events = folder_events_open(w->folder);
-    }
-    return !has_changed && since_us < w->cost_us * LISTINGS_APART &&
-           file_backlog_is_empty(&w->registry.backlog, w->registry.files);
-}
-
 int file_poll(struct file_watch *w, int64_t now_ms, struct error *e)
 {
-    if ((w->once && w->was_listed) || (!w->is_manual && is_quiet(w))) {
+    if (w->once && w->was_listed) {
         return 0;
     }
     w->listed_us = clock_elapsed_us();
     struct file_moment when = file_poll_moment(w, now_ms);
     int rc = read_folder(w, e);
-    rc = rc == 0 ? file_poll_take(w, &when, e) : rc;
-    w->cost_us = clock_elapsed_us() - w->listed_us;
-    return rc;
+    return rc == 0 ? file_poll_take(w, &when, e) : rc;
 }

@@ -12,14 +12,16 @@
 
 #include "connectors/files/source/file_watch.h"
 
-/** List the folder, unless it is large and nothing happened in it. @return 0, MILL_ENOENT, MILL_EIO
- * (it cannot be listed: nothing changed), MILL_ELIMIT */
+/** List the folder.
+ *  @return 0, MILL_ENOENT, MILL_EIO (it cannot be listed: nothing changed), MILL_ELIMIT */
 int file_poll(struct file_watch *w, int64_t now_ms, struct error *e)
     __attribute__((warn_unused_result));
 
-/* The two steps around a listing, for file_tree.h. */
+/* The steps around a listing, for file_tree.h. */
 
 struct file_moment file_poll_moment(const struct file_watch *w, int64_t now_ms);
+/** Warn of subfolders that are not read. w.list has the folder's files. */
+void file_poll_note_subfolders(struct file_watch *w, const struct folder_rest *rest);
 /** Compare w.list with the known files. @return 0, MILL_ELIMIT */
 int file_poll_take(struct file_watch *w, const struct file_moment *when, struct error *e)
     __attribute__((warn_unused_result));

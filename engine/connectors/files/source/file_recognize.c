@@ -58,8 +58,8 @@ static void search(struct recognizer *c)
 {
     struct file_watch *w = c->w;
     uint32_t count = w->list.count;
-    for (uint32_t i = 0; i < (w->is_recursive ? w->to_search.count : 1); i++) {
-        const char *sub = w->is_recursive ? w->to_search.items[i] : "";
+    for (uint32_t i = 0; i < (w->has_tree ? w->to_search.count : 1); i++) {
+        const char *sub = w->has_tree ? w->to_search.items[i] : "";
         file_list_search_outside(&w->list, w->folder, sub, w->pattern, is_wanted, &c->index);
     }
     for (uint32_t i = count; i < w->list.count; i++) {
@@ -281,7 +281,7 @@ static bool must_search(struct file_watch *w)
 {
     struct timespec now;
     int64_t changed_ns = 0;
-    if (w->is_recursive) {
+    if (w->has_tree) {
         return w->to_search.count > 0 && w->registry.count > 0;
     }
     if (strcmp(w->pattern, "*") == 0 || w->registry.count == 0 ||

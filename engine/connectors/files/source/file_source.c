@@ -50,7 +50,8 @@
 struct file_source {
     struct source base;
     struct file_watch watch;
-    struct file_tree *tree; /* NULL: subfolders are not read */
+    struct file_tree *tree;        /* NULL: one folder is listed at each poll */
+    struct source_options options; /* for opening the tree */
     struct file_plan plan;
     struct line_limit limit;
     struct input_file *kept; /* partly read by the last epoch; open, so it survives removal */
@@ -137,6 +138,12 @@ static void look_at_ends(struct file_source *s)
     }
 }
 
+static int open_tree_if_needed(struct file_source *s, struct error *e)
+{
+    bool is_needed = s->tree == NULL && file_tree_is_needed(&s->watch);
+    return is_needed ? file_tree_open(&s->watch, &s->options, &s->tree, e) : 0;
+}
+
 static int poll(struct source *base, int64_t now_ms, struct error *e)
 {
     struct file_source *s = of(base);
@@ -150,6 +157,10 @@ static int poll(struct source *base, int64_t now_ms, struct error *e)
     }
     if (!s->is_current) {
         return 0;
+    }
+    int rc = open_tree_if_needed(s, e);
+    if (rc != 0) {
+        return rc;
     }
     return s->tree != NULL ? file_tree_poll(s->tree, now_ms, e) : file_poll(&s->watch, now_ms, e);
 }
@@ -548,6 +559,7 @@ static void close_source(struct source *base)
 /* Sets the options that another script may change while it reads the same files. */
 static void set_options(struct file_source *s, const struct source_options *o)
 {
+    s->options = *o;
     s->watch.still_ms = o->batch_ms < STILL_MS_MAX ? o->batch_ms : STILL_MS_MAX;
     bool waits = graph_joins_lines(o->graph) && (!o->mode.is_bounded || o->keep_open);
     s->watch.record_wait_ms = waits ? o->graph->record_wait_ms : 0;
@@ -578,10 +590,7 @@ static int open_source(struct source *base, const struct source_options *o, stru
     s->is_by_name = s->watch.list.by_name = settings_flag(settings, "by_name");
     set_options(s, o);
     int rc = file_registry_load(&s->watch.registry, o->store_id, o->store, e);
-    if (rc == 0 && s->watch.is_recursive) {
-        rc = file_tree_open(&s->watch, o, &s->tree, e);
-    }
-    return rc;
+    return rc == 0 ? open_tree_if_needed(s, e) : rc;
 }
 
 /* Keeps the source across a reload: it may have a removed file open, and know a million files. */

@@ -1,17 +1,28 @@
 #include "connectors/files/source/file_tree.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/failpoint.h"
 #include "connectors/files/source/file_lookup.h"
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/file_poll.h"
+#include "connectors/files/source/folder_events.h"
 #include "connectors/files/source/folder_tree.h"
 #include "connectors/files/source/recent_files.h"
 #include "pipeline/source/files/file_name.h"
 
 #define FORGET_EVERY_MS (10ll * 60 * 1000)
+
+/* Listing fewer files in each batch costs little, and needs no inotify instance. */
+#define MANY_FILES 500
+
+#define GONE_BY_NAME_MAX                                                                           \
+    32 /* the last deleted files of a name, of which a new one may be a copy                       \
+        */
+#define ALL_FILES UINT32_MAX
 
 /* Without event time. A script that reads the recorded batches again may have it. */
 #define USUAL_IDLE_MS 30000
@@ -38,6 +49,7 @@ struct file_tree {
     uint32_t marks_count;     /* of is_in_part */
     struct file_numbers keys; /* whose files are still to join the part */
     struct file_numbers found;
+    struct file_list named; /* the files that were looked at by their names */
 };
 
 static int compare_numbers(const void *a, const void *b)
@@ -74,12 +86,29 @@ static int64_t longest_idle_ms(const struct source_options *o)
     return (int64_t)settings_count_or_zero(&o->graph->settings, "longest_idle");
 }
 
+static bool are_many(uint32_t files)
+{
+    return files >= failpoint_limit("TIDEMILL_TEST_MANY_FILES", MANY_FILES);
+}
+
+bool file_tree_is_needed(const struct file_watch *w)
+{
+    return w->is_recursive || (!w->once && are_many(w->registry.count) && !w->list.has_links &&
+                               folder_events_are_all(w->folder));
+}
+
 int file_tree_open(struct file_watch *w, const struct source_options *o, struct file_tree **result,
                    struct error *e)
 {
     struct file_tree *t = *result = memory_zero(1, sizeof *t);
     t->w = w;
     t->folders = folder_tree_open(w->folder, w->pattern, &w->own, !o->mode.is_bounded);
+    if (!w->is_recursive) {
+        folder_tree_keep_flat(t->folders);
+    }
+    w->has_tree = true;
+    w->was_listed = false;
+    file_list_clear(&w->list); /* file_poll keeps its last listing */
     t->idle_ms = longest_idle_ms(o);
     t->batch_ms = o->batch_ms;
     return has_only_recent(t) ? recent_files_load(&t->recent, o->store, o->store_id, e) : 0;
@@ -221,18 +250,24 @@ static void join_part(struct file_tree *t, uint32_t file)
     }
     const struct known_file *original =
         f->copy_of == 0 ? NULL : file_registry_find(&t->w->registry, f->copy_of - 1);
+    file_numbers_add(&t->keys, file_lookup_copies_key(f->serial));
     if (original != NULL) {
-        file_numbers_add(&t->keys, file_lookup_inode_key(original->identity.inode));
+        join_part(t, (uint32_t)(original - t->w->registry.files));
+    }
+}
+
+static void join_found(struct file_tree *t)
+{
+    for (uint32_t i = 0; i < t->found.count; i++) {
+        join_part(t, t->found.items[i]);
     }
 }
 
 static void join_by_key(struct file_tree *t, uint32_t key)
 {
     t->found.count = 0;
-    file_lookup_find(&t->lookup, key, &t->found);
-    for (uint32_t i = 0; i < t->found.count; i++) {
-        join_part(t, t->found.items[i]);
-    }
+    file_lookup_find(&t->lookup, key, ALL_FILES, &t->found);
+    join_found(t);
 }
 
 /* Many files have the same time or parent, so these keys are gathered first. */
@@ -252,7 +287,11 @@ static void join_by_keys(struct file_tree *t)
 /* @return false: it may be a known file with another identity, or a copy of one */
 static bool join_same_inode(struct file_tree *t, const struct listed_file *listed)
 {
-    join_by_key(t, file_lookup_inode_key(listed->identity.inode));
+    t->found.count = 0;
+    file_lookup_find(&t->lookup, file_lookup_inode_key(listed->identity.inode), ALL_FILES,
+                     &t->found);
+    file_lookup_find(&t->lookup, file_lookup_gone_key(&listed->identity), ALL_FILES, &t->found);
+    join_found(t);
     for (uint32_t i = 0; i < t->found.count; i++) {
         const struct known_file *f = &t->w->registry.files[t->found.items[i]];
         if (file_identity_equal(&f->identity, &listed->identity) &&
@@ -269,6 +308,9 @@ static void join_folder(struct file_tree *t, const struct read_folder *read)
     const struct file_list *list = &t->w->list;
     bool may_be_rotated = read->has_others;
     join_by_key(t, file_lookup_folder_key(read->name));
+    if (are_many(t->found.count)) {
+        folder_tree_follow_names(t->folders, read->name);
+    }
     for (uint32_t i = read->first; i < list->count; i++) {
         if (!join_same_inode(t, &list->files[i])) {
             file_numbers_add(&t->keys, file_lookup_time_key(list->files[i].mtime_ns));
@@ -279,6 +321,104 @@ static void join_folder(struct file_tree *t, const struct read_folder *read)
         file_numbers_add(&t->keys, file_lookup_parent_key(read->name));
     }
 }
+
+/* --- single files of a large folder --- */
+
+/* Whether the file only grew, or went away after it was read. Otherwise its content may be in a
+ * file that only a listing finds. @param now  NULL: no file has its name */
+static bool is_plain_change(const struct file_watch *w, const struct known_file *f,
+                            const struct listed_file *now)
+{
+    if (f->is_outside || f->is_cut) {
+        return false;
+    }
+    if (now == NULL || !file_identity_equal(&now->identity, &f->identity)) {
+        return known_file_left(f) == 0;
+    }
+    if (now->size == f->size && now->mtime_ns == f->mtime_ns && !f->is_another) {
+        return true;
+    }
+    struct known_file opened = *f;
+    struct input_file *file = NULL;
+    bool is_same =
+        now->size >= f->size &&
+        (f->head.size == 0 || file_watch_open(w, &opened, f->name, &file, NULL) == INPUT_OPENED);
+    input_file_close(file);
+    return is_same;
+}
+
+static bool join_by_name(void *context, const char *name)
+{
+    struct file_tree *t = context;
+    t->found.count = 0;
+    file_lookup_find(&t->lookup, file_lookup_name_key(name, true), ALL_FILES, &t->found);
+    file_lookup_find(&t->lookup, file_lookup_name_key(name, false), GONE_BY_NAME_MAX, &t->found);
+    join_found(t);
+    return false;
+}
+
+/* A file that the pattern does not match counts only as a known file, or as a rotated log. */
+static bool is_unrelated(struct file_tree *t, const char *name, const struct listed_file *now)
+{
+    char log[FILE_NAME_BYTES_MAX + 1];
+    (void)join_same_inode(t, now);
+    return t->found.count == 0 && !file_name_find_log(name, t->w->pattern, log);
+}
+
+/* @return false: the file's folder must be listed */
+static bool look_at_file(struct file_tree *t, const char *name)
+{
+    struct file_watch *w = t->w;
+    struct listed_file now;
+    struct stat s;
+    OWNED char *path = text_path(w->folder, name);
+    bool is_there = lstat(path, &s) == 0;
+    bool is_plain = is_there ? S_ISREG(s.st_mode) && file_stat(path, &now) == 0 && !now.is_linked
+                             : errno == ENOENT;
+    is_plain = is_plain && strlen(name) <= FILE_NAME_BYTES_MAX;
+    join_by_key(t, file_lookup_name_key(name, true));
+    for (uint32_t i = 0; is_plain && i < t->found.count; i++) {
+        is_plain =
+            is_plain_change(w, &w->registry.files[t->found.items[i]], is_there ? &now : NULL);
+    }
+    if (!is_plain || !is_there || (w->is_recursive && own_files_have_part(&w->own, name))) {
+        return is_plain;
+    }
+    if (!file_list_shows(name, w->pattern)) {
+        return is_unrelated(t, name, &now);
+    }
+    if (!join_same_inode(t, &now)) {
+        file_numbers_add(&t->keys, file_lookup_time_key(now.mtime_ns));
+        (void)file_name_each_log(name, join_by_name, t);
+    }
+    file_list_add(&t->named, &now, name);
+    return true;
+}
+
+/* @return whether there were any */
+static bool look_at_names(struct file_tree *t)
+{
+    const char *name = folder_tree_next_name(t->folders);
+    bool has_any = name != NULL;
+    for (; name != NULL; name = folder_tree_next_name(t->folders)) {
+        if (!look_at_file(t, name)) {
+            folder_tree_ask_whole(t->folders, name);
+        }
+    }
+    return has_any;
+}
+
+/* A listing of a file's folder replaces the look at the file. */
+static void add_named(struct file_tree *t)
+{
+    for (struct listed_file *f = t->named.files; f < t->named.files + t->named.count; f++) {
+        if (!folder_tree_has_listed(t->folders, f->name)) {
+            file_list_add(&t->w->list, f, f->name);
+        }
+    }
+}
+
+/* --- beginning a poll --- */
 
 static void ask_if_needed(struct file_tree *t, const struct file_numbers *files)
 {
@@ -307,6 +447,12 @@ static void begin_part(struct file_tree *t)
 static void take_folder(struct file_tree *t, const struct read_folder *read)
 {
     struct file_watch *w = t->w;
+    if (are_many(w->list.count - read->first)) {
+        folder_tree_follow_names(t->folders, read->name);
+    }
+    if (!w->is_recursive && read->rest != NULL) {
+        file_poll_note_subfolders(w, read->rest);
+    }
     if (read->has_others) {
         texts_add(&w->to_search, memory_text(read->name));
     }
@@ -320,19 +466,23 @@ static void take_folder(struct file_tree *t, const struct read_folder *read)
 /* @return how many folders were listed, or why the root cannot be */
 static int read_folders(struct file_tree *t, bool is_whole, struct error *e)
 {
-    for (int count = 0;; count++) {
+    for (int count = 0;;) {
         struct read_folder read;
         int rc = folder_tree_read_next(t->folders, &t->w->list, &read, e);
-        if (rc == 0 && t->keys.count > 0) {
+        if (rc < 0) {
+            return rc;
+        }
+        if (rc == 1) {
+            count++;
+            take_folder(t, &read);
+            if (!is_whole) {
+                join_folder(t, &read);
+            }
+        } else if (t->keys.count > 0) {
             join_by_keys(t);
-            rc = folder_tree_read_next(t->folders, &t->w->list, &read, e);
-        }
-        if (rc != 1) {
-            return rc == 0 ? count : rc;
-        }
-        take_folder(t, &read);
-        if (!is_whole) {
-            join_folder(t, &read);
+        } else if (!look_at_names(t)) {
+            add_named(t);
+            return count;
         }
     }
 }
@@ -408,7 +558,8 @@ static void ask_for_other_names(struct file_tree *t)
     for (uint32_t at = 0; at < t->w->list.count; at++) {
         const struct listed_file *l = &t->w->list.files[at];
         t->found.count = 0;
-        file_lookup_find(&t->lookup, file_lookup_inode_key(l->identity.inode), &t->found);
+        file_lookup_find(&t->lookup, file_lookup_inode_key(l->identity.inode), ALL_FILES,
+                         &t->found);
         for (uint32_t i = 0; i < t->found.count; i++) {
             const struct known_file *f = &t->w->registry.files[t->found.items[i]];
             if (f->is_listed && file_identity_equal(&f->identity, &l->identity) &&
@@ -430,6 +581,7 @@ static void end_poll(struct file_tree *t)
     bool by_name = w->list.by_name;
     file_list_deinit(&w->list);
     w->list.by_name = by_name;
+    file_list_deinit(&t->named);
     texts_clear(&w->to_search);
     const char *outage = folder_tree_refused(t->folders).outage;
     if (outage != NULL) {
@@ -456,7 +608,7 @@ int file_tree_poll(struct file_tree *t, int64_t now_ms, struct error *e)
         begin_part(t);
     }
     int rc = read_folders(t, is_whole, e);
-    if (rc > 0 || (rc == 0 && t->part.count > 0)) {
+    if (rc > 0 || (rc == 0 && t->part.count + w->list.count > 0)) {
         rc = is_whole ? take_whole(t, &when, e) : take_part(t, &when, e);
         ask_for_other_names(t);
     }
@@ -509,6 +661,7 @@ void file_tree_count(const struct file_tree *t, struct source_count *count)
     uint32_t refused = folder_tree_refused(t->folders).count;
     count->files_done += t->done_count;
     count->unreadable += refused;
+    count->unread_folders += t->w->ignores_folders ? 0 : t->w->unread_folders;
     count->unread_folders += refused + folder_tree_count_left_out(t->folders);
     count->last_unreadable = refused > 0 ? FILE_TREE_REFUSED : count->last_unreadable;
 }

@@ -1,11 +1,15 @@
 /*
- * Looking for new input in a folder and its subfolders, at a cost that does not depend on the files
- * of the folders that have not changed.
+ * Looking for new input in a large folder, or in a folder and its subfolders, at a cost that does
+ * not depend on the files that have not changed.
  *
  * A poll lists the folders that are due (folder_tree.h). The known files that these listings
  * concern (file_lookup.h) become a registry of their own, which takes the listing as that of one
  * folder is taken (file_poll.h), and is then merged back. A file of that part which the listing
  * lacks counts as missing. So whenever a file joins the part, its folder is listed too.
+ *
+ * In a large folder, a poll looks only at the files that the kernel has named and those of the
+ * part. That covers files that come, grow, are renamed, or go after they were read. After any other
+ * change, such as a rotation with unread lines, the folder is listed.
  *
  * Owner: one file source.
  */
@@ -14,6 +18,9 @@
 #include "connectors/files/source/file_watch.h"
 
 struct file_tree; /* opaque */
+
+/** Whether a source should poll with a tree from now on, and not with file_poll. */
+bool file_tree_is_needed(const struct file_watch *w);
 
 /** @param w  with its options set and its registry loaded; borrowed
  *  @return 0, MILL_ECORRUPT, MILL_EIO. The caller closes the tree in each case */

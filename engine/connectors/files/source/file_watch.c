@@ -8,7 +8,6 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "connectors/files/source/folder_events.h"
 #include "pipeline/source/files/input_file.h"
 
 void file_watch_init(struct file_watch *w, const char *folder, const char *pattern)
@@ -34,7 +33,6 @@ void file_watch_deinit(struct file_watch *w)
     texts_clear(&w->skipped_names);
     memory_free(w->folder);
     memory_free(w->pattern);
-    folder_events_close(w->events);
     file_list_deinit(&w->list);
     file_registry_deinit(&w->registry);
 }

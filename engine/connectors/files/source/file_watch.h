@@ -42,13 +42,12 @@ struct file_watch {
     struct texts new_names; /**< of file_watch_take_as_new */
     struct texts skipped_names; /**< of files that the next listing leaves out for good */
     int64_t searched_ns; /**< the folder's time when files outside the pattern were last searched */
-    struct folder_events *events; /**< NULL: the folder is listed at every poll */
-    int64_t listed_us;            /**< elapsed time of the last listing... */
-    int64_t cost_us;              /**< ...and how long it took */
-    bool was_listed;              /**< since it was opened */
+    int64_t listed_us;   /**< elapsed time of the last listing */
+    bool was_listed;     /**< since it was opened */
     struct error refused; /**< of the last listing: a file is smaller than what was read of it */
 
-    bool is_recursive;       /**< file_tree.h lists it */
+    bool is_recursive;       /**< subfolders are read */
+    bool has_tree;           /**< file_tree.h lists it */
     bool ignores_folders;    /**< the script says that subfolders are not to be read */
     bool has_said_folders;   /**< the warning that they are not read */
     uint32_t folder_count;   /**< subfolders of the last listing, if they need that warning */

@@ -1,23 +1,13 @@
 #include "connectors/files/source/folder_events.h"
 
-#include <errno.h>
 #include <linux/magic.h>
 #include <stddef.h>
-#include <sys/stat.h>
+#include <string.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
-#include "base/memory.h"
-#include "base/text.h"
-
 #define EVENT_BYTES 4096
-
-struct folder_events {
-    int fd;
-    char *folder; /* owned */
-    dev_t device; /* of the folder that is watched */
-    ino_t inode;
-};
+#define READS_MAX   2048 /* writers may cause events faster than they are read */
 
 bool folder_events_are_all(const char *folder)
 {
@@ -34,46 +24,21 @@ bool folder_events_are_all(const char *folder)
     return false;
 }
 
-struct folder_events *folder_events_open(const char *folder)
+bool folder_events_read(int fd, folder_event_fn fn, void *context)
 {
-    struct stat s;
-    int fd = folder_events_are_all(folder) ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
-    if (fd < 0) {
-        return NULL;
+    char bytes[EVENT_BYTES];
+    bool is_whole = true;
+    for (int reads = 0; reads < READS_MAX; reads++) {
+        ssize_t got = read(fd, bytes, sizeof bytes);
+        if (got <= 0) {
+            return is_whole;
+        }
+        struct inotify_event event;
+        for (size_t at = 0; at < (size_t)got; at += sizeof event + event.len) {
+            memcpy(&event, bytes + at, sizeof event);
+            is_whole = is_whole && (event.mask & IN_Q_OVERFLOW) == 0;
+            fn(context, &event, bytes + at + sizeof event);
+        }
     }
-    if (inotify_add_watch(fd, folder, FOLDER_EVENTS) < 0 || stat(folder, &s) != 0) {
-        close(fd);
-        return NULL;
-    }
-    struct folder_events *w = memory_alloc(sizeof *w);
-    *w = (struct folder_events){fd, memory_text(folder), s.st_dev, s.st_ino};
-    return w;
-}
-
-void folder_events_close(struct folder_events *w)
-{
-    if (w != NULL) {
-        close(w->fd);
-        memory_free(w->folder);
-        memory_free(w);
-    }
-}
-
-/* Another folder may have replaced the watched folder at its path. */
-static bool is_same_folder(const struct folder_events *w)
-{
-    struct stat s;
-    return stat(w->folder, &s) == 0 && s.st_dev == w->device && s.st_ino == w->inode;
-}
-
-bool folder_events_take(struct folder_events *w)
-{
-    char bytes[EVENT_BYTES] __attribute__((aligned(8)));
-    bool has_any = !is_same_folder(w);
-    ssize_t got = read(w->fd, bytes, sizeof bytes);
-    while (got > 0 || (got < 0 && errno == EINTR)) {
-        has_any = has_any || got > 0;
-        got = read(w->fd, bytes, sizeof bytes);
-    }
-    return has_any || errno != EAGAIN;
+    return false;
 }

@@ -1,11 +1,6 @@
 /*
- * Whether anything has changed in a folder, also a file that grew. The kernel reports it (inotify),
- * so a large folder without changes need not be listed again.
- *
- * The kernel does not report what other machines change, or what is written through a name in
- * another folder. There this cannot be used (folder_events_open, file_list.has_links).
- *
- * Owner: one file watch.
+ * What the kernel reports of a folder (inotify), also of a file that grew. It does not report what
+ * other machines change, or what is written through a name in another folder (file_list.has_links).
  */
 #pragma once
 
@@ -18,12 +13,7 @@
 /** Whether the folder is on a file system that only this machine writes to. */
 bool folder_events_are_all(const char *folder);
 
-struct folder_events; /* opaque */
-
-/** Begin to watch. @return NULL: this folder cannot be watched, or not reliably */
-struct folder_events *folder_events_open(const char *folder);
-/** Does nothing for NULL. */
-void folder_events_close(struct folder_events *w);
-
-/** True when something happened since the last call, or may have: then list the folder. */
-bool folder_events_take(struct folder_events *w);
+/** @param name  of the file in the folder, if event.len is not 0 */
+typedef void (*folder_event_fn)(void *context, const struct inotify_event *event, const char *name);
+/** Take the events that wait in an inotify instance. @return false: some are missing */
+bool folder_events_read(int fd, folder_event_fn fn, void *context);

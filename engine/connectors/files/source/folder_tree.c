@@ -15,13 +15,13 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "connectors/files/source/asked_names.h"
 #include "connectors/files/source/folder_events.h"
 #include "pipeline/source/files/file_pattern.h"
 
-#define NO_WATCH    (-1)
-#define EVENT_BYTES 4096
-#define US_PER_S    1000000
-#define RECENT_US   (600ll * US_PER_S)
+#define NO_WATCH  (-1)
+#define US_PER_S  1000000
+#define RECENT_US (600ll * US_PER_S)
 
 /* Each kind of turns takes one part in so many of the time. */
 #define SURE_PARTS   200
@@ -54,6 +54,8 @@ struct folder {
     uint32_t left_out;   /* its share of the tree's count */
     bool hides_files;    /* it cannot be listed, and has known files */
     bool is_changed;     /* its last listing had another sum */
+    bool wants_names;
+    bool reports_names; /* its watch does */
     bool is_due;
     bool is_gone; /* it is in no table any more, and is freed when it is due */
 };
@@ -79,9 +81,11 @@ struct folder_tree {
     struct folder_queue later; /* due in the next round */
     struct turns sure;
     struct turns unsure;
-    struct turns looks;  /* the unsure folders again, for their times */
-    struct folder *last; /* gone, but its name is still borrowed */
-    int fd;              /* of inotify, or NO_WATCH */
+    struct turns looks; /* the unsure folders again, for their times */
+    struct asked_names names;
+    struct folder_rest rest; /* of the last listing */
+    struct folder *last;     /* gone, but its name is still borrowed */
+    int fd;                  /* of inotify, or NO_WATCH */
     uint64_t watch_count;
     uint64_t watches_max;
     uint32_t refused_count;
@@ -89,6 +93,7 @@ struct folder_tree {
     uint64_t round;
     int64_t begun_us;
     bool watches;
+    bool is_flat;
     bool is_silent;
     bool is_whole;   /* this round lists all folders */
     bool must_start; /* the next round starts over */
@@ -133,6 +138,11 @@ static void make_due(struct folder_tree *t, struct folder *f)
     }
 }
 
+static bool is_followed(const struct folder_tree *t, const struct folder *f)
+{
+    return f->reports_names && f->watch != NO_WATCH && f->turns == &t->sure;
+}
+
 /* --- watches --- */
 
 static void forget_watch(struct folder_tree *t, struct folder *f)
@@ -168,8 +178,9 @@ static void set_watch(struct folder_tree *t, struct folder *f, const char *path)
         return;
     }
     bool is_full = f->watch == NO_WATCH && t->watch_count >= t->watches_max;
-    int watch = is_full ? NO_WATCH
-                        : inotify_add_watch(t->fd, path, FOLDER_EVENTS | IN_ONESHOT | IN_ONLYDIR);
+    f->reports_names = f->wants_names && t->names.busy_rounds == 0;
+    uint32_t mask = FOLDER_EVENTS | IN_ONLYDIR | (f->reports_names ? 0 : IN_ONESHOT);
+    int watch = is_full ? NO_WATCH : inotify_add_watch(t->fd, path, mask);
     if (watch == NO_WATCH && (is_full || errno == ENOSPC)) {
         say_limit(t, "max_user_watches");
     }
@@ -190,26 +201,29 @@ static void set_watch(struct folder_tree *t, struct folder *f, const char *path)
     check(tsearch(f, &t->by_watch, compare_watches) != NULL);
 }
 
-static void take_event(struct folder_tree *t, const struct inotify_event *event)
+static void take_event(void *context, const struct inotify_event *event, const char *base)
 {
+    struct folder_tree *t = context;
     struct folder *f = find_watch(t, event->wd);
-    t->must_start = t->must_start || (event->mask & IN_Q_OVERFLOW) != 0;
-    if (f != NULL) {
-        forget_watch(t, f);
+    if (f == NULL) {
+        return;
+    }
+    if (!is_followed(t, f) || event->len == 0 || (event->mask & IN_ISDIR) != 0) {
+        if (!f->reports_names || (event->mask & IN_IGNORED) != 0) {
+            forget_watch(t, f);
+        }
         make_due(t, f);
+    } else if (file_pattern_is_visible(base)) {
+        OWNED char *name = f->name[0] == '\0' ? memory_text(base) : text_path(f->name, base);
+        asked_names_report(&t->names, name);
     }
 }
 
 static void take_events(struct folder_tree *t)
 {
-    char bytes[EVENT_BYTES];
-    ssize_t got = 0;
-    while (t->fd != NO_WATCH && (got = read(t->fd, bytes, sizeof bytes)) > 0) {
-        struct inotify_event event;
-        for (size_t at = 0; at < (size_t)got; at += sizeof event + event.len) {
-            memcpy(&event, bytes + at, sizeof event);
-            take_event(t, &event);
-        }
+    if (t->fd != NO_WATCH && !folder_events_read(t->fd, take_event, t)) {
+        t->must_start = true;
+        asked_names_note_overflow(&t->names);
     }
 }
 
@@ -287,7 +301,7 @@ static bool is_as_listed(const struct folder_tree *t, const struct folder *f)
     OWNED char *path = path_of_folder(t, f);
     struct stat s;
     return stat(path, &s) == 0 && s.st_dev == f->device && s.st_ino == f->inode &&
-           mtime_of(&s) == f->mtime_ns;
+           (mtime_of(&s) == f->mtime_ns || is_followed(t, f));
 }
 
 static void look_at_times(struct folder_tree *t, int64_t credit_us)
@@ -328,6 +342,7 @@ static struct folder *add_folder(struct folder_tree *t, struct folder *parent, c
     if (parent != NULL) {
         LIST_INSERT_HEAD(&parent->children, f, sibling);
     }
+    f->wants_names = t->is_flat;
     make_due(t, f);
     return f;
 }
@@ -391,6 +406,7 @@ static void clear_folders(struct folder_tree *t)
         free_folder(f);
     }
     STAILQ_INIT(&t->due);
+    asked_names_clear(&t->names);
     t->root = NULL;
 }
 
@@ -420,6 +436,7 @@ void folder_tree_close(struct folder_tree *t)
     if (t != NULL) {
         clear_folders(t);
         free_folder(t->last);
+        folder_rest_deinit(&t->rest);
         memory_free(t->path);
         memory_free(t->pattern);
         memory_free(t);
@@ -427,6 +444,11 @@ void folder_tree_close(struct folder_tree *t)
 }
 
 /* --- rounds --- */
+
+void folder_tree_keep_flat(struct folder_tree *t)
+{
+    t->is_flat = true;
+}
 
 void folder_tree_start_over(struct folder_tree *t)
 {
@@ -450,13 +472,15 @@ bool folder_tree_begin(struct folder_tree *t, bool is_manual)
     t->begun_us += passed_us;
     t->round++;
     STAILQ_CONCAT(&t->due, &t->later);
+    asked_names_begin_round(&t->names);
     take_events(t);
     t->is_whole = t->root == NULL || t->must_start;
     if (t->is_whole) {
         begin_whole(t);
         return true;
     }
-    if (!is_as_listed(t, t->root)) { /* no event tells of a mount, or of a link that is changed */
+    /* No event tells of a mount, or of a link that is changed. */
+    if (!is_as_listed(t, t->root) || (t->is_flat && t->root->turns != &t->sure)) {
         make_due(t, t->root);
     }
     if (is_manual) {
@@ -464,7 +488,7 @@ bool folder_tree_begin(struct folder_tree *t, bool is_manual)
         return false;
     }
     take_turns(t, &t->sure, passed_us / SURE_PARTS);
-    if (t->unsure.count > 0) {
+    if (t->unsure.count > 0 && !t->is_flat) {
         take_turns(t, &t->unsure, passed_us / UNSURE_PARTS);
         look_at_times(t, passed_us / LOOK_PARTS);
         say_if_slow(t);
@@ -486,7 +510,42 @@ static struct folder *find_folder_of(struct folder_tree *t, const char *file)
     return find_folder(t, name);
 }
 
+void folder_tree_follow_names(struct folder_tree *t, const char *folder)
+{
+    OWNED char *name = memory_text(folder);
+    struct folder *f = find_folder(t, name);
+    if (f != NULL && !f->wants_names && f->turns == &t->sure) {
+        f->wants_names = true;
+        make_due(t, f); /* a listing changes the watch */
+    }
+}
+
+const char *folder_tree_next_name(struct folder_tree *t)
+{
+    const char *name = asked_names_next(&t->names);
+    while (name != NULL && (folder_tree_has_listed(t, name) || find_folder_of(t, name)->is_due)) {
+        name = asked_names_next(&t->names);
+    }
+    return name;
+}
+
+bool folder_tree_has_listed(struct folder_tree *t, const char *file)
+{
+    const struct folder *f = find_folder_of(t, file);
+    return f == NULL || f->round == t->round;
+}
+
 void folder_tree_ask(struct folder_tree *t, const char *file)
+{
+    struct folder *f = find_folder_of(t, file);
+    if (f != NULL && f->round != t->round && !f->is_due && is_followed(t, f)) {
+        asked_names_add(&t->names, file);
+    } else if (f != NULL && f->round != t->round) {
+        make_due(t, f);
+    }
+}
+
+void folder_tree_ask_whole(struct folder_tree *t, const char *file)
 {
     struct folder *f = find_folder_of(t, file);
     if (f != NULL && f->round != t->round) {
@@ -563,7 +622,7 @@ static uint64_t sift(const struct folder_tree *t, struct file_list *list, uint32
     for (uint32_t i = first; i < list->count; i++) {
         const struct listed_file *file = &list->files[i];
         uint64_t facts[] = {file->identity.inode, file->size, (uint64_t)file->mtime_ns};
-        if (!own_files_have_part(&t->own, file->name)) {
+        if (t->is_flat || !own_files_have_part(&t->own, file->name)) {
             sum += hash_bytes(facts, sizeof facts);
             list->files[kept++] = *file;
         }
@@ -591,11 +650,12 @@ static int list_folder(struct folder_tree *t, struct folder *f, const struct sta
 {
     struct spent before = spent_now();
     OWNED char *path = path_of_folder(t, f);
-    struct folder_rest rest = {0};
+    struct folder_rest *rest = &t->rest;
+    folder_rest_deinit(rest);
     bool is_own = f != t->root && own_files_have_folder(&t->own, path);
     set_watch(t, f, path);
     list->has_links = false;
-    int rc = is_own ? 0 : file_list_read_more(list, t->path, f->name, t->pattern, &rest, e);
+    int rc = is_own ? 0 : file_list_read_more(list, t->path, f->name, t->pattern, rest, e);
     if (rc == 0) {
         uint64_t sum = sift(t, list, read->first) + (uint64_t)mtime_of(s);
         f->is_changed = sum != f->sum;
@@ -603,12 +663,15 @@ static int list_folder(struct folder_tree *t, struct folder *f, const struct sta
             f->changed_us = t->begun_us;
         }
         f->sum = sum;
-        take_children(t, f, &rest.folders, s->st_dev != f->device || s->st_ino != f->inode);
+        if (!t->is_flat) {
+            take_children(t, f, &rest->folders, s->st_dev != f->device || s->st_ino != f->inode);
+            note_left_out(t, f, rest);
+        }
         f->device = s->st_dev;
         f->inode = s->st_ino;
         f->mtime_ns = mtime_of(s);
-        read->has_others = rest.has_others;
-        note_left_out(t, f, &rest);
+        read->has_others = rest->has_others;
+        read->rest = rest;
         end_refusal(t, f);
         bool is_sure = f->watch != NO_WATCH && !list->has_links && folder_events_are_all(path);
         join_turns(t, f, is_sure, cost_since(before) * COST_PER_LISTING);
@@ -616,7 +679,6 @@ static int list_folder(struct folder_tree *t, struct folder *f, const struct sta
     if (is_own) {
         log_warn_once(path, "%s is not read, because the job itself writes to it", path);
     }
-    folder_rest_deinit(&rest);
     return rc;
 }
 
@@ -663,6 +725,7 @@ int folder_tree_read_next(struct folder_tree *t, struct file_list *list, struct 
     free_folder(t->last);
     t->last = NULL;
     if (STAILQ_EMPTY(&t->due)) {
+        t->names.drains++;
         take_events(t); /* a file may have moved to another folder during the round */
     }
     struct folder *f = STAILQ_FIRST(&t->due);

@@ -14,6 +14,10 @@
  *     - if it is not sure, and has changed in the last ten minutes, or its time has changed;
  *     - in its turn: a small share of the time goes into listing all folders, one after the other.
  *
+ * A sure folder with many files can be *followed by names*. Its watch then reports each change,
+ * with the file's name, and a change of a file does not make the folder due: next_name returns the
+ * name. If the kernel's queue overflows, the next round lists all folders.
+ *
  * Links to folders are not followed, so there are no loops. Names of folders are paths below the
  * root, whose name is "".
  *
@@ -32,9 +36,10 @@ struct folder_tree; /* opaque */
 /** A folder that was listed, or is gone. Its texts are valid until the next read_next. */
 struct read_folder {
     const char *name;
-    uint32_t first;      /**< its files are those of the list from this index on */
-    bool has_others;     /**< it has files that the pattern does not match */
-    const char *refusal; /**< why it cannot be listed, if that is news; else NULL */
+    uint32_t first;                 /**< its files are those of the list from this index on */
+    bool has_others;                /**< it has files that the pattern does not match */
+    const char *refusal;            /**< why it cannot be listed, if that is news; else NULL */
+    const struct folder_rest *rest; /**< what it has besides these files; NULL: it was not listed */
 };
 
 /** The folders that cannot be listed. */
@@ -51,6 +56,10 @@ struct folder_tree *folder_tree_open(const char *root, const char *pattern,
 /** Does nothing for NULL. */
 void folder_tree_close(struct folder_tree *t);
 
+/** Before the first round: the tree is only its root, which is followed by names. If the root is
+ *  not sure, it is due in each round. Nothing is left out as the job's own. */
+void folder_tree_keep_flat(struct folder_tree *t);
+
 /** The next round lists all folders. */
 void folder_tree_start_over(struct folder_tree *t);
 
@@ -62,7 +71,17 @@ void folder_tree_start_over(struct folder_tree *t);
  */
 bool folder_tree_begin(struct folder_tree *t, bool is_manual);
 
+/** Follow a folder that this round has listed by names, from the next round on. */
+void folder_tree_follow_names(struct folder_tree *t, const char *folder);
+/** The next file to look at, whose folder is neither due nor listed; each once in a round.
+ *  @return borrowed until the next round; NULL: there is none now */
+const char *folder_tree_next_name(struct folder_tree *t);
+/** Whether this round has listed the folder of a file, or has found it gone. */
+bool folder_tree_has_listed(struct folder_tree *t, const char *file);
+
 /** Make the folder of a file due, unless there is no such folder or this round has listed it. */
+void folder_tree_ask_whole(struct folder_tree *t, const char *file);
+/** The same; but if the folder is followed by names, next_name returns the file instead. */
 void folder_tree_ask(struct folder_tree *t, const char *file);
 /** Make the folder of a file due in the next round, if this round has found a change in it. */
 void folder_tree_ask_again(struct folder_tree *t, const char *file);

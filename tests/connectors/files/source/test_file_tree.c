@@ -2,7 +2,7 @@
  * Method: a real tree and a manual clock; the test counts the files that each step concerns. */
 #include "connectors/files/source/file_tree.h"
 #include "connectors/files/source/folder_events.h"
-#include "pipeline/source/files/input_folder.h"
+#include "file_epochs.h"
 
 #define FOLDERS 20
 
@@ -116,11 +116,187 @@ static void a_recent_file_of_a_closed_folder_stays_a_partition(void **state)
     folder_remove(folder);
 }
 
+/* --- one large folder --- */
+
+#define OLD_FILES 600
+#define STEPS     150
+#define LOGS      3
+
+static void fill_folder(const char *folder)
+{
+    for (uint32_t i = 0; i < OLD_FILES; i++) {
+        OWNED char *name = text_format("old%u.log", i);
+        write_file(folder, name, "");
+    }
+}
+
+/* Runs a batch. @return how many of the known files it has compared with the folder */
+static uint32_t count_compared(struct file_tree *t, struct file_registry *r, int64_t second)
+{
+    uint32_t count = r->count;
+    for (uint32_t i = 0; i < count; i++) {
+        r->files[i].is_blocked = true; /* a listing clears it, also for a deleted file */
+    }
+    run_batch(t, r, second);
+    uint32_t compared = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        compared += !r->files[i].is_blocked;
+        r->files[i].is_blocked = false;
+    }
+    file_registry_committed(r);
+    file_tree_committed(t);
+    return compared;
+}
+
+static void compare_few(bool is_recursive)
+{
+    char *folder = folder_create();
+    if (!folder_events_are_all(folder)) {
+        folder_remove(folder);
+        skip();
+    }
+    fill_folder(folder);
+    struct graph_source graph = {0};
+    struct source_options o = {.graph = &graph, .batch_ms = 1000, .store = store_create_memory()};
+    struct file_watch w;
+    struct file_tree *t = NULL;
+    struct file_registry *r = &w.registry;
+    file_watch_init(&w, folder, "*.log");
+    w.is_manual = true;
+    w.is_recursive = is_recursive;
+    assert_int_equal(file_tree_open(&w, &o, &t, NULL), 0);
+    int64_t second = 1;
+    while (second < 4) {
+        (void)count_compared(t, r, second++);
+    }
+    write_file(folder, "new.part", "a\n");
+    assert_int_equal(count_compared(t, r, second++), 0);
+    rename_file(folder, "new.part", "new.log");
+    assert_int_equal(count_compared(t, r, second++), 0);
+    assert_int_equal(r->count, OLD_FILES + 1);
+    append_file(folder, "old7.log", "b\n");
+    remove_file(folder, "old8.log");
+    assert_int_equal(count_compared(t, r, second++), 2);
+    for (uint32_t i = 0; i < 200; i++) { /* one name, and mostly one inode */
+        write_file(folder, "again.log", "c\n");
+        age_file(folder, "again.log", 10 * (long)i);
+        assert_true(count_compared(t, r, second++) < 40);
+        remove_file(folder, "again.log");
+        assert_int_equal(count_compared(t, r, second++), 1);
+    }
+    file_tree_close(t);
+    file_watch_deinit(&w);
+    store_close(o.store);
+    folder_remove(folder);
+}
+
+static void a_batch_compares_only_the_files_that_have_changed(void **state)
+{
+    (void)state;
+    compare_few(false);
+    compare_few(true);
+}
+
+struct writer {
+    struct fixture *fixture;
+    const char *folder;
+    uint32_t lines;
+    uint32_t names;
+    bool is_known[LOGS]; /* the job has read some of the log */
+};
+
+static void write_line(struct writer *w, const char *name)
+{
+    OWNED char *line = text_format("%04u %080u\n", w->lines, w->lines);
+    append_file(w->folder, name, line);
+    w->lines++;
+}
+
+/* The job sees the copy while the log is whole, and reads neither before the truncation. */
+static void copy_and_truncate(struct fixture *f, const char *log, const char *copy)
+{
+    const char *folder = f->folder;
+    OWNED char *path = text_path(folder, log);
+    OWNED_BUFFER bytes = {.max = MIB};
+    assert_int_equal(disk_read(&(struct disk){0}, path, &bytes, NULL), 0);
+    write_bytes(folder, copy, O_TRUNC, bytes.data, bytes.size);
+    poll_now(f);
+    cut_file(folder, log, 0);
+}
+
+/* The kernel joins equal events in a row, so two files take turns. */
+static void overflow_events(const char *folder)
+{
+    for (uint32_t i = 0; i < 9000; i++) {
+        age_file(folder, "old1.log", 1);
+        age_file(folder, "old2.log", 1);
+    }
+}
+
+static void change_folder(struct writer *w, struct chance *c)
+{
+    uint32_t which = chance_below(c, LOGS);
+    OWNED char *log = text_format("app%u.log", which);
+    OWNED char *rotated = text_format("%s.%u", log, w->names);
+    OWNED char *other = text_format("new%u.log", w->names++);
+    uint32_t kind = chance_below(c, w->is_known[which] ? 7 : 3);
+    write_line(w, kind == 0 ? other : log);
+    w->is_known[which] &= kind < 3;
+    if (kind == 3 || kind == 4) {
+        rename_file(w->folder, log, kind == 3 ? rotated : other);
+    } else if (kind == 5) {
+        copy_and_truncate(w->fixture, log, rotated);
+    }
+    for (uint32_t i = kind < 3 ? 0 : 1 + chance_below(c, 6); i > 0; i--) {
+        write_line(w, log);
+    }
+}
+
+static void each_line_of_a_large_folder_is_read_once(void **state)
+{
+    struct fixture *f = *state;
+    struct chance c = {73};
+    struct writer w = {.fixture = f, .folder = f->folder};
+    static uint8_t seen[STEPS * 30];
+    f->given.graph.settings.count = 0;
+    given_text(&f->given, "pattern", "*.log");
+    restart(f);
+    fill_folder(f->folder);
+    for (uint32_t step = 0; step < STEPS; step++) {
+        if (step == STEPS / 2) {
+            overflow_events(f->folder); /* the kernel drops the events of this step */
+        }
+        for (uint32_t i = 1 + chance_below(&c, 3); i > 0; i--) {
+            change_folder(&w, &c);
+        }
+        if (chance_below(&c, 30) == 0) {
+            restart(f);
+        }
+        for (int batch = 0; batch < 3; batch++) { /* a read that finds a truncation ends one */
+            for (const char *at = epoch(f, ALL); *at != '\0'; at = strchr(at, '\n') + 1) {
+                seen[strtol(at, NULL, 10)]++;
+            }
+        }
+        for (uint32_t i = 0; i < w.lines; i++) {
+            if (seen[i] != 1) {
+                fail_msg("step %u: line %u was read %u times", step, i, seen[i]);
+            }
+        }
+        for (uint32_t i = 0; i < LOGS; i++) {
+            struct listed_file log;
+            OWNED char *path = text_format("%s/app%u.log", f->folder, i);
+            w.is_known[i] = file_stat(path, &log) == 0;
+        }
+    }
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(files_that_are_done_are_left_alone),
         cmocka_unit_test(a_recent_file_of_a_closed_folder_stays_a_partition),
+        cmocka_unit_test(a_batch_compares_only_the_files_that_have_changed),
+        cmocka_unit_test_setup_teardown(each_line_of_a_large_folder_is_read_once, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
