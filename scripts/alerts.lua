@@ -51,7 +51,7 @@ local alerts = job:file_stream(mill.arg("input", mill.beside("data/samples/")),
    :map(function(key, alert) return { key, alert.what, alert.time } end)
 
 if output then
-   alerts:to_files(output, { format = "json" })
+   alerts:to_files(output, { format = "json", roll = "1m" })
 else
    alerts:map(function(a) return ("%s: %s"):format(a[1], a[2]) end):print(100)
 end

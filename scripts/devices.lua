@@ -16,7 +16,7 @@ local WHAT = { silent = "silent", resolved = "back" }
 readings:event_time("rx", { max_delay = "5s" }):named("received"):key_by("dev")
    :alert { silent_after = "1m" }:named("silence")
    :map(function(a) return { dev = a.key, what = WHAT[a.status], at = a.time } end)
-   :to_files(out .. "alerts")
+   :to_files(out .. "alerts", { roll = "1m" })
 
 local minutes = readings:event_time(function(e) return e.ts + e.rx - e.sent end):named("measured")
    :key_by("dev"):tumbling("1m", { fill = "previous", fill_gaps_only = true, fill_for = "100m",

@@ -44,7 +44,7 @@ parts:join(parts:by_window():sum("kwh"):named("buildings"), { as = "total" }):ma
 end):to_sqlite(into("shares", "day"))
 
 readings:alert { silent_after = "30m", keys = meters, keys_since = "since" }
-   :named("silence"):to_files(out .. "alerts")
+   :named("silence"):to_files(out .. "alerts", { roll = "1m" })
 
 local NOON, HOUR = 1714557600000, 3600000 -- noon in Berlin
 

@@ -27,7 +27,7 @@ job:file_stream(input .. "tx", { format = "json" }):event_time("ts", { max_delay
    :lookup("card", { file = input .. "cards.db", query = "SELECT risk FROM cards WHERE card = ?" })
    :key_by("card"):map_with_state(judge, { timeout = "1d" }):named("cards")
    :drop_duplicates({ "card", "rule" }, { within = "10m", order = "time" }):named("told")
-   :to_files(mill.arg("output", "out/") .. "alerts")
+   :to_files(mill.arg("output", "out/") .. "alerts", { roll = "1m" })
 
 job:test("the fifth payment in a minute is told once, whatever the order", function(t)
    t:answers { c1 = { risk = "low" } }

@@ -24,9 +24,10 @@ clicks:key_by("product"):join_latest(prices:key_by("product"):map_values("price"
       local last = m.buy or m.cart and m.cart[#m.cart] or m.view
       return { user = last.user, product = last.product, start = m.view.ts, price = last.price,
          outcome = OUTCOME[m.reached] }
-   end):to_files(out .. "funnel")
+   end):to_files(out .. "funnel", { roll = "10m" })
 
-clicks:key_by("user"):session("15m"):count():named("sessions"):to_files(out .. "sessions")
+clicks:key_by("user"):session("15m"):count():named("sessions")
+   :to_files(out .. "sessions", { roll = "10m" })
 
 job:test("a purchase after 30 minutes is an abandoned cart", function(t)
    t:input_to(input .. "products", { product = "p", ts = 0, price = 5 },

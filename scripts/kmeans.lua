@@ -67,7 +67,7 @@ local function show(report)
    return ("error %.2f, centers %s"):format(report.error, table.concat(places, " "))
 end
 
-if output then reports:to_files(output) else reports:map(show):print() end
+if output then reports:to_files(output, { roll = "10m" }) else reports:map(show):print() end
 
 job:test("a center is the mean of the points that were nearest to it", function(t)
    t:input("x,y", "0,0", "0,0", "10,0", "0,10", "12,2", "3,0")

@@ -50,7 +50,7 @@ local logins = job:file_stream(mill.arg("input", mill.beside("data/logins/")), {
    :named("logins")
 
 if output then
-   logins:to_files(output, { format = "json" })
+   logins:to_files(output, { format = "json", roll = "1m" })
 else
    logins:print(100)
 end

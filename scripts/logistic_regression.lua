@@ -54,7 +54,7 @@ local function show(r)
    return ("%d examples: %.0f %% wrong, log loss %.3f"):format(r.seen, 100 * r.error, r.log_loss)
 end
 
-if output then reports:to_files(output) else reports:map(show):print() end
+if output then reports:to_files(output, { roll = "10m" }) else reports:map(show):print() end
 
 job:test("an example moves the weights towards its label; a bad one does not", function(t)
    t:input({ x = { 2, -1 }, label = 1 }, { x = { "two" }, label = 1 }, { x = { 1 }, label = 5 })

@@ -46,7 +46,7 @@ local warnings = job:file_stream(mill.arg("input", mill.beside("data/machines/")
    :map_values(forecast)
    :filter(function(_, f) return f.hours_left <= HOURS_AHEAD end)
 
-if output then warnings:to_files(output) else warnings:print(100) end
+if output then warnings:to_files(output, { roll = "1m" }) else warnings:print(100) end
 
 job:test("a rising vibration is reported, a high but steady one is not", function(t)
    t:input("time,machine,vibration")

@@ -52,7 +52,7 @@ local best = job:file_stream(mill.arg("input", mill.beside("data/views/")), { fo
    :group_by_key()
    :map_with_state(rank, { gives = "pairs" }):named("items")
 
-if output then best:to_files(output) else best:print(100) end
+if output then best:to_files(output, { roll = "10m" }) else best:print(100) end
 
 job:test("the most frequent companion is first; a second look does not count", function(t)
    t:input("user,item", "ann,tea", "ann,rice", "ann,rice", "bob,tea")

@@ -11,13 +11,13 @@ local job, out, ids = mill.job("slo"), mill.arg("output", "out/"), mill.regex("[
 local requests = job:file_stream(mill.arg("input", mill.beside("data/slo/")),
    { files = "access.log*", format = "access_log", extra = { "took" },
       types = { took = "number" } }):event_time("time", { max_delay = "10s" }):filter("path")
-local all, min = requests:key_by(function() return "all" end), math.min
+local all, min, ROLL = requests:key_by(function() return "all" end), math.min, { roll = "10m" }
 
 local function route(r) return (ids:replace(mill.field(r.path, 1, "?"), ":id")) end
 local took = requests:key_by(route):tumbling("1m"):percentiles("took", { 50, 95, 99 }):named("took")
-took:to_files(out .. "latency")
+local users = all:tumbling("1h", { emit = "update" }):count_distinct("ip"):named("users")
+took:to_files(out .. "latency", ROLL); users:to_files(out .. "users", ROLL)
 took:to_dashboard("p95 by route", { kind = "line", value = "p95", unit = "s", threshold = 0.5 })
-all:tumbling("1h", { emit = "update" }):count_distinct("ip"):named("users"):to_files(out .. "users")
 requests:key_by("path"):tumbling("1h"):summarize { n = mill.count() }:named("urls")
    :top_keys(10, "n", { as_list = true }):named("top"):to_files(out .. "top")
 

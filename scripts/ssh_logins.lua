@@ -29,7 +29,7 @@ tries:key_by("ip"):sliding("1h", "1m"):count_distinct("user"):named("users")
    :filter(function(a) return a.status == "firing" end)
    :map(function(a) return { ip = a.key, time = a.time + 1 } end):to_files(out .. "sprayed")
 tries:filter("ok"):drop_duplicates(function(e) return { e.user, mill.network_of(e.ip) or e.ip } end,
-   { order = "time" }):named("known"):to_files(out .. "new")
+   { order = "time" }):named("known"):to_files(out .. "new", { roll = "1m" })
 
 job:test("five failures and a login, unless the address is allowed", function(t)
    for _, ip in ipairs { "10.1.2.3", "203.0.113.9" } do

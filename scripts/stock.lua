@@ -32,7 +32,7 @@ sold:map_keys("customer"):running():sum("revenue"):named("customers"):top_keys(3
 
 stock:alert { when = function(v)
    return v.right.stock - (v.left and v.left.open or 0) < v.right.threshold
-end }:named("low"):to_files(out .. "alerts")
+end }:named("low"):to_files(out .. "alerts", { roll = "1m" })
 
 local function change(name, second, row)
    return { op = "u", after = row, source = { table = name, ts_ms = second * 1000 } }

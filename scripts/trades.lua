@@ -12,7 +12,7 @@ local mill = require "tidemill.v2"
 local RECENT = 21 -- trades with which a price is compared
 local SPREADS = 8 -- an outlier is so many median deviations from their median
 local SPREAD_MIN = 0.001 -- of the price: after equal prices, a small step is no outlier
-local output = mill.arg("output")
+local output, ROLL = mill.arg("output"), { roll = "10m" }
 
 local job = mill.job("trades", { batch = "1s" })
 
@@ -52,8 +52,8 @@ local averages = trades:sliding("5m", "1m")
 
 local outliers = trades:map_with_state(find_outliers):named("prices")
 
-if output then averages:to_files(output .. "/averages") else averages:print(100) end
-if output then outliers:to_files(output .. "/outliers") else outliers:print(100) end
+if output then averages:to_files(output .. "/averages", ROLL) else averages:print(100) end
+if output then outliers:to_files(output .. "/outliers", ROLL) else outliers:print(100) end
 
 job:test("a large trade weighs more in the average", function(t)
    t:input("time,symbol,price,volume", "241000,A,10,3", "242000,A,20,1")

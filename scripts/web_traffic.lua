@@ -34,7 +34,7 @@ local views = job:file_stream(mill.arg("input", mill.beside("data/access/")),
    :count()
 
 if output then
-   views:to_files(output, { format = "json" })
+   views:to_files(output, { format = "json", roll = "10m" })
 else
    views:print(100)
 end

@@ -44,7 +44,7 @@ local alerts = job:file_stream(mill.arg("input", mill.beside("data/requests/")),
    :named("failing")
 
 if webhook then alerts:to_http { url = mill.secret(webhook), format = "single" } end
-if output then alerts:to_files(output) end
+if output then alerts:to_files(output, { roll = "1m" }) end
 if not webhook and not output then alerts:print(100) end
 
 job:test("an outage gives one alert and one all-clear, also with a restart", function(t)
