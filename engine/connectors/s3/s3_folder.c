@@ -24,6 +24,7 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "connectors/files/output/small_parts.h"
 #include "connectors/s3/mark_object.h"
 #include "pipeline/output/files/remote_roll.h"
 #include "pipeline/output/forms/convert.h"
@@ -43,6 +44,7 @@ struct s3_folder {
     char *upload;        /* the key that may have an open upload; or NULL */
     struct mark begun;   /* the epoch that is being sent, and... */
     uint64_t sent_count; /* ...how many of its files are in the bucket, at least */
+    struct small_parts small_parts;
 };
 
 static struct s3_folder *of(void *output)
@@ -277,6 +279,8 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     rc = rc == 0 ? write_mark(s.folder, &done, "", e) : rc;
     if (rc == 0) {
         row_counts_add_sent(&r->counts, r->base.graph, p->manifest->row_count);
+        small_parts_note(&s.folder->small_parts, &r->base, p->manifest->time_ms,
+                         p->manifest->byte_count, false);
     }
     return judge(s.folder, rc, e);
 }

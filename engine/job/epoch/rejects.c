@@ -5,14 +5,67 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "base/min_max.h"
 #include "job/epoch/rejects_text.h"
+#include "pipeline/output/files/target.h"
 #include "pipeline/state/meta.h"
+
+#define LAST_NOTICE 16 /* the last warning comes when one part in so many of the limit is left */
+
+static bool has_limit(const struct rejects *r)
+{
+    return r->job->output_count > 0 && !r->job->graph->options.drops_dead_letters;
+}
 
 void rejects_close(struct rejects *r)
 {
     reasons_deinit(&r->epoch);
     reasons_deinit(&r->fresh);
     reasons_deinit(&r->run);
+}
+
+/* --- the size of the dead letters --- */
+
+static int add_sizes(const struct data_folder *d, const char *folder, uint64_t *bytes,
+                     struct error *e)
+{
+    int rc = 0;
+    FOR_EACH_FILE (file, &d->disk, folder, &rc, e) {
+        struct disk_entry entry;
+        if (disk_stat(file.disk, file.path, &entry, NULL) == 0 && !entry.is_folder) {
+            *bytes += entry.size;
+        }
+    }
+    return rc;
+}
+
+/* Somebody may have moved files away. The unpublished files come first: one that is published
+ * meanwhile must not be missed. */
+static void measure_again(struct rejects *r)
+{
+    const struct data_folder *d = r->job->data;
+    OWNED_TARGET t = target_of(&d->disk, d->dead_letters, d->store_id);
+    uint64_t bytes = 0;
+    if (add_sizes(d, t.hidden, &bytes, NULL) == 0 && add_sizes(d, t.folder, &bytes, NULL) == 0) {
+        r->dead_bytes = min_u64(r->dead_bytes, bytes);
+    }
+}
+
+/* Warns at half of the limit, and again at 3/4, 7/8 and 15/16. */
+static void warn_of_limit(struct rejects *r)
+{
+    uint64_t max = r->dead_letters.max;
+    if (r->dead_bytes >= r->notice_bytes) {
+        log_warn("the dead letters in %s have %" PRIu64 " %% of dead_letters_max = %" PRIu64
+                 "; at that size the job stops. Run tidemill retry, move the files part-* away, "
+                 "or set dead_letters_when_full = \"drop_oldest\"",
+                 r->job->data->dead_letters, r->dead_bytes * 100 / max, max);
+    }
+    uint64_t rest = max / 2;
+    while (rest >= max / LAST_NOTICE && rest > 0 && r->dead_bytes >= max - rest) {
+        rest /= 2;
+    }
+    r->notice_bytes = rest >= max / LAST_NOTICE ? max - rest : UINT64_MAX;
 }
 
 /* --- counting --- */
@@ -60,6 +113,13 @@ void rejects_committed(struct rejects *r, uint64_t dead_bytes)
     r->kept = r->kept_next;
     r->dead_bytes += dead_bytes;
     rejects_take_unread(r);
+    if (r->dead_bytes >= r->notice_bytes) {
+        measure_again(r);
+        warn_of_limit(r);
+    } else if (r->notice_bytes > r->dead_letters.max / 2 && has_limit(r) &&
+               r->dead_bytes < r->dead_letters.max / 4) {
+        r->notice_bytes = r->dead_letters.max / 2; /* a retry has made room */
+    }
 }
 
 /* --- what a run that is killed leaves to the next --- */
@@ -124,18 +184,19 @@ static int load_kept(struct rejects *r, struct error *e)
 
 int rejects_open(struct rejects *r, struct job *job, struct error *e)
 {
-    *r =
-        (struct rejects){.job = job, .dead_letters = {.max = job->graph->options.dead_letters_max}};
+    const struct graph_options *o = &job->graph->options;
+    *r = (struct rejects){
+        .job = job,
+        .dead_letters = {.max = o->drops_dead_letters ? UINT64_MAX : o->dead_letters_max},
+        .notice_bytes = UINT64_MAX,
+    };
     int rc = job_reads_given(job) ? 0 : load_kept(r, e); /* a trial has no stored rejects */
-    if (job->output_count == 0) {
+    if (rc != 0 || !has_limit(r)) {
         return rc;
     }
-    FOR_EACH_FILE (file, &job->data->disk, job->data->dead_letters, &rc, e) {
-        struct disk_entry entry;
-        if (disk_stat(file.disk, file.path, &entry, NULL) == 0 && !entry.is_folder) {
-            r->dead_bytes += entry.size;
-        }
-    }
+    rc = add_sizes(job->data, job->data->dead_letters, &r->dead_bytes, e);
+    r->notice_bytes = o->dead_letters_max / 2;
+    warn_of_limit(r);
     return rc;
 }
 
@@ -168,7 +229,8 @@ void rejects_explain_full(struct rejects *r, const struct pool *pool, uint64_t e
     error_set(e, MILL_EFAILED,
               "the dead letters in %s would exceed dead_letters_max = %" PRIu64
               "; nothing of batch %" PRIu64 " was committed. Fix the script and start again, %sor "
-              "raise the limit with --option dead_letters_max=SIZE",
+              "raise the limit with --option dead_letters_max=SIZE. With "
+              "dead_letters_when_full = \"drop_oldest\", the job goes on",
               r->job->data->dead_letters, r->dead_letters.max, epoch,
               r->dead_bytes > 0 ? "move the files part-* away, " : "");
     rejects_add_main(r, e);

@@ -21,6 +21,7 @@ struct rejects {
     struct job *job;                       /**< borrowed */
     struct dead_letter_space dead_letters; /**< the bytes of dead letters, and their limit */
     uint64_t dead_bytes;                   /**< of committed epochs */
+    uint64_t notice_bytes;                 /**< from this size on, the log warns of the limit */
     struct reasons epoch;                  /**< of the epoch that was prepared last */
     struct reasons fresh;                  /**< committed, and not printed yet */
     struct reasons run;                    /**< since the start */

@@ -198,6 +198,7 @@ static void describe_options(const struct graph_options *b, const struct graph_o
     describe_number("keep (ms)", (uint64_t)b->keep_ms, (uint64_t)o->keep_ms, into);
     describe_number("keep_max", b->keep_max, o->keep_max, into);
     if (b->on_error != o->on_error || b->late != o->late ||
+        b->drops_dead_letters != o->drops_dead_letters ||
         b->max_error_ratio != o->max_error_ratio) {
         ADD_LINE(into, "  the handling of failed or late records changes");
     }

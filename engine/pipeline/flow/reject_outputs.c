@@ -14,11 +14,12 @@ static bool keeps_late(const struct graph *g)
 }
 
 /* @param bytes_max  of all files in the folder; 0: no limit */
-static struct settings settings_of(struct arena *arena, uint64_t bytes_max)
+static struct settings settings_of(struct arena *arena, uint64_t bytes_max, bool counts_blocks)
 {
     const struct setting items[] = {
         {.name = "in_data_folder", .type = SETTING_FLAG, .number = 1},
         {.name = "bytes_max", .number = (double)bytes_max},
+        {.name = "counts_blocks", .type = SETTING_FLAG, .number = counts_blocks},
         {.name = "roll_bytes"},
         {.name = "roll_ms"},
     };
@@ -42,11 +43,12 @@ void reject_outputs_add(struct graph *g, struct arena *arena)
         arena_alloc(arena, (g->output_count + REJECT_OUTPUTS_MAX) * sizeof *outputs);
     memcpy(outputs, g->outputs, g->output_count * sizeof *outputs);
     g->outputs = outputs;
+    uint64_t dead_max = g->options.drops_dead_letters ? g->options.dead_letters_max : 0;
     g->dead_letters = add(g, &(struct graph_output){
                                  .label = "dead letters",
                                  .target = "dead_letters",
                                  .number = REJECT_OUTPUTS_DEAD_NUMBER,
-                                 .settings = settings_of(arena, 0),
+                                 .settings = settings_of(arena, dead_max, true),
                              });
     if (keeps_late(g)) {
         uint64_t bytes_max = failpoint_limit("TIDEMILL_TEST_LATE_BYTES", LIMIT_LATE_BYTES);
@@ -54,7 +56,7 @@ void reject_outputs_add(struct graph *g, struct arena *arena)
                                      .label = "late records",
                                      .target = "late",
                                      .number = REJECT_OUTPUTS_LATE_NUMBER,
-                                     .settings = settings_of(arena, bytes_max),
+                                     .settings = settings_of(arena, bytes_max, false),
                                  });
     }
 }

@@ -83,6 +83,7 @@ static const char *const late_words[] = {"dead_letter", "drop", NULL};
 static const char *const event_words[] = {"batch_started", "batch_completed", "error", "stopped",
                                           NULL};
 static const char *const change_words[] = {"keep", "rebuild", "refuse", NULL};
+static const char *const full_words[] = {"stop", "drop_oldest", NULL};
 static const char *const error_words[] = {"dead_letter", "fail", "skip", NULL};
 
 typedef void (*element_fn)(lua_State *L, struct arena *arena, void *element);
@@ -544,6 +545,7 @@ static void read_options(lua_State *L, struct graph_options *o)
     o->state_cache = (uint64_t)get_number(L, "state_cache");
     o->rows_max = (uint64_t)get_number(L, "collect_max");
     o->dead_letters_max = (uint64_t)get_number(L, "dead_letters_max");
+    o->drops_dead_letters = get_enum(L, "dead_letters_when_full", full_words) != 0;
     o->received_max = (uint64_t)get_number(L, "received_max");
     o->keep_ms = (int64_t)values_number(L, -1, "keep"); /* false becomes 0 */
     o->keep_max = (uint64_t)get_number(L, "keep_max");
@@ -598,6 +600,9 @@ int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct err
     graph->events = read_list(L, arena, &lists[6], &graph->event_count, &rc, e);
     graph->sides = read_list(L, arena, &lists[7], &graph->side_count, &rc, e);
     graph->ledgers = read_list(L, arena, &lists[8], &graph->ledger_count, &rc, e);
+    if (rc == 0) {
+        graph->operators[0].label = "job"; /* names the figures of the engine's own outputs */
+    }
     lua_pop(L, 1);
     if (rc == 0) {
         reject_outputs_add(graph, arena);

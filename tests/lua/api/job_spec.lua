@@ -33,7 +33,8 @@ describe("a job's options", function()
          batch = 1000, batch_bytes = 2 ^ 30, on_error = "dead_letter", max_error_ratio = 0.05,
          late = "dead_letter", deadline = 5000, max_strikes = 3, memory_max = 2 ^ 28, allow = {},
          shuffle_memory = 2 ^ 26, state_cache = 2 ^ 24, collect_max = 2 ^ 28,
-         dead_letters_max = 2 ^ 30, received_max = 10 * 2 ^ 30, keep = 3600000, keep_max = 2 ^ 31,
+         dead_letters_max = 2 ^ 30, dead_letters_when_full = "stop",
+         received_max = 10 * 2 ^ 30, keep = 3600000, keep_max = 2 ^ 31,
          optimize = true,
       }, job_module.new("a").options)
    end)
@@ -82,7 +83,7 @@ describe("a job's options", function()
       assert.equal("mill.job: the options must be a table, not a string",
          half.failure(job_module.new, "a", "1s"))
       local known = "known are: allow, batch, batch_bytes, cluster, collect_max, "
-         .. "dead_letters_max, deadline, "
+         .. "dead_letters_max, dead_letters_when_full, deadline, "
          .. "keep, keep_max, late, max_error_ratio, max_outage, max_strikes, memory_max, nulls, "
          .. "on_change, on_error, optimize, received_max, shuffle_memory, state_cache, workers"
       assert.equal('mill.job: unknown option "bach"; ' .. known,

@@ -3,17 +3,20 @@
  * appears exactly once. Dead letters and late records use this output too. Its settings:
  *
  *     roll_ms, roll_bytes  a file ends with the epoch in which it is that old or large; 0: neither
- *     bytes_max            above this total size, the oldest files are removed; 0: no limit
  *     in_data_folder       the target is a folder of the job's data folder
+ *
+ * and those of old_parts.h.
  */
 #include <string.h>
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "base/lock.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "connectors/files/output/old_parts.h"
 #include "connectors/files/output/shared_folder.h"
+#include "connectors/files/output/small_parts.h"
 #include "connectors/files/output/spool_part.h"
 #include "pipeline/output/files/folder_mark.h"
 #include "pipeline/output/files/part.h"
@@ -33,8 +36,12 @@ struct file_output {
     XXH3_state_t *roll_sum; /* checksum of the open file's committed bytes; NULL without roll */
     XXH3_state_t *next_sum;
     struct old_parts old_parts;
+    struct small_parts small_parts;
+    uint64_t dropped;   /* rejects of the running epoch that exceed the folder's limit */
     uint64_t preparing; /* the running epoch if it has a manifest; else 0 */
 };
+
+extern const struct output_ops output_to_files;
 
 static struct file_output *of(struct output *o)
 {
@@ -103,12 +110,7 @@ static void read_settings(struct file_output *f)
     f->base.folder = f->target.folder;
     f->roll_ms = (int64_t)settings_count(&g->settings, "roll_ms");
     f->roll_bytes = settings_count(&g->settings, "roll_bytes");
-    f->old_parts = (struct old_parts){
-        .disk = env->disk,
-        .folder = f->target.folder,
-        .label = g->label,
-        .bytes_max = settings_count(&g->settings, "bytes_max"),
-    };
+    old_parts_open(&f->old_parts, &f->base, &f->target);
 }
 
 static int open_roll(struct file_output *f, struct error *e)
@@ -133,7 +135,6 @@ static int open_files(struct output *o, struct error *e)
         rc = part_join_target(&f->target, o->env, e);
     }
     rc = rc == 0 && rolls(f) ? open_roll(f, e) : rc;
-    old_parts_open(&f->old_parts);
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
 
@@ -142,6 +143,7 @@ static void close_files(struct output *o)
     struct file_output *f = of(o);
     XXH3_freeState(f->roll_sum);
     XXH3_freeState(f->next_sum);
+    old_parts_close(&f->old_parts);
     target_deinit(&f->target);
 }
 
@@ -159,24 +161,39 @@ static bool keeps(const struct output *o, const char *name)
 
 /* --- publishing --- */
 
-/* By now the output may write to another folder than the manifest's. */
-static void note_published(const struct publication *p, const struct target *t)
+/* @param old_parts  counts the files; or NULL */
+static int publish_in(const struct publication *p, const struct target *t,
+                      struct old_parts *old_parts, struct error *e)
 {
-    if (p->output != NULL && strcmp(t->folder, p->output->folder) == 0) {
-        old_parts_add(&of(p->output)->old_parts, p->manifest->byte_count);
+    OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
+    OWNED char *to = text_path(t->folder, name);
+    bool is_spool = part_is_spool(p->manifest);
+    int rc = is_spool ? spool_part_publish(p, t, old_parts, e) : part_publish(p, t, to, e);
+    rc = rc == 0 ? disk_sync_folder(t->disk, t->folder, e) : rc;
+    if (rc == 0 && !is_spool && old_parts != NULL) {
+        old_parts_count(old_parts, p->manifest->byte_count);
     }
+    return target_explain(t, rc, e);
 }
 
+/* By now the output may write to another folder than the manifest's. */
 static int publish(const struct publication *p, struct error *e)
 {
-    OWNED_TARGET t = part_target(p->env, p->manifest);
-    OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
-    OWNED char *to = text_path(t.folder, name);
-    int rc = part_is_spool(p->manifest) ? spool_part_publish(p, &t, e) : part_publish(p, &t, to, e);
-    rc = rc == 0 ? disk_sync_folder(t.disk, t.folder, e) : rc;
-    rc = target_explain(&t, rc, e);
+    const struct manifest *m = p->manifest;
+    OWNED_TARGET t = part_target(p->env, m);
+    if (p->output == NULL || p->output->ops != &output_to_files ||
+        strcmp(t.folder, p->output->folder) != 0) {
+        return publish_in(p, &t, NULL, e);
+    }
+    struct file_output *f = of(p->output);
+    LOCKED(&f->old_parts.lock);
+    int rc = publish_in(p, &t, &f->old_parts, e);
     if (rc == 0) {
-        note_published(p, &t);
+        old_parts_published(&f->old_parts, m->epoch);
+    }
+    if (rc == 0 && !f->old_parts.has_rejects) {
+        small_parts_note(&f->small_parts, p->output, m->time_ms, m->byte_count,
+                         old_parts_are_fewer(&f->old_parts, SMALL_PARTS_MAX));
     }
     return rc;
 }
@@ -299,12 +316,15 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
                    struct buffer *manifest, struct error *e)
 {
     struct file_output *f = of(o);
-    if (f->old_parts.bytes_max > 0) {
-        rows_reader_limit(rows, f->old_parts.bytes_max);
-    }
+    old_parts_see_time(&f->old_parts, epoch->clock_ms);
+    bool has_old_parts = old_parts_are_due(&f->old_parts, epoch->clock_ms);
+    f->dropped = old_parts_limit(&f->old_parts, rows);
     int rc = rolls(f) ? prepare_roll(f, epoch, rows, manifest, e)
                       : prepare_part(f, epoch, rows, manifest, e);
     f->preparing = rc == 0 && manifest->size > 0 ? epoch->number : 0;
+    if (has_old_parts && rc == 0 && (f->preparing == 0 || f->next.is_open)) {
+        old_parts_expire(&f->old_parts); /* otherwise that follows the publishing of the part */
+    }
     rc = target_explain(&f->target, rc, e);
     return rc == 0 ? 0 : error_prefix(e, "%s: ", o->graph->label);
 }
@@ -312,7 +332,8 @@ static int prepare(struct output *o, const struct output_epoch *epoch, struct ro
 static bool is_idle(const struct output *o, int64_t clock_ms)
 {
     const struct file_output *f = (const struct file_output *)o;
-    return !f->roll.is_open || !is_old_by(f, &f->roll, clock_ms);
+    bool has_old_parts = old_parts_are_due(&f->old_parts, clock_ms);
+    return !has_old_parts && (!f->roll.is_open || !is_old_by(f, &f->roll, clock_ms));
 }
 
 /* --- committing --- */
@@ -345,6 +366,8 @@ static void committed(struct output *o)
         folder_mark_committed(&f->target, f->preparing);
         f->preparing = 0;
     }
+    old_parts_note_dropped(&f->old_parts, f->dropped);
+    f->dropped = 0;
     f->roll = f->next;
     o->has_hidden_rows = f->roll.is_open;
     if (f->roll_sum != NULL) {

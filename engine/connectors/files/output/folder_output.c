@@ -9,6 +9,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "connectors/files/output/small_parts.h"
 #include "pipeline/output/files/folder_mark.h"
 #include "pipeline/output/files/part.h"
 #include "pipeline/output/files/waiting.h"
@@ -21,7 +22,10 @@ struct folder_output {
     char *suffix;         /* "" or ".txt" */
     char *names;          /* "words-TIME.txt" */
     uint64_t preparing;   /* the running epoch if it has rows; else 0 */
+    struct small_parts small_parts;
 };
+
+extern const struct output_ops output_save_as_text_files;
 
 static struct folder_output *of(struct output *o)
 {
@@ -87,7 +91,12 @@ static int publish(const struct publication *p, struct error *e)
     OWNED_TARGET t = part_target(p->env, p->manifest);
     OWNED char *name = memory_copy(p->manifest->name.data, p->manifest->name.size);
     OWNED char *folder = text_path(t.folder, name);
-    return target_explain(&t, publish_in(p, &t, folder, e), e);
+    int rc = target_explain(&t, publish_in(p, &t, folder, e), e);
+    if (rc == 0 && p->output != NULL && p->output->ops == &output_save_as_text_files) {
+        small_parts_note(&of(p->output)->small_parts, p->output, p->manifest->time_ms,
+                         p->manifest->byte_count, false);
+    }
+    return rc;
 }
 
 static const struct manifest_ops folder_ops = {

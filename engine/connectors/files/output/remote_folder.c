@@ -22,7 +22,9 @@
 #include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "connectors/files/output/old_parts.h"
 #include "connectors/files/output/shared_folder.h"
+#include "connectors/files/output/small_parts.h"
 #include "connectors/files/output/staging.h"
 #include "pipeline/client/s3/s3.h"
 #include "pipeline/output/files/folder_lock.h"
@@ -41,6 +43,8 @@ struct remote_folder {
     const struct disk *disk;
     const char *folder;
     char *hidden;
+    struct old_parts old_parts; /* only the thread that sends sweeps them, so none locks them */
+    struct small_parts small_parts;
 };
 
 static struct remote_folder *of(void *output)
@@ -146,7 +150,7 @@ static char *staging_prefix(const struct remote_folder *f, const struct mark *ma
 static int move_staged(const struct remote_folder *f, const struct mark *mark, struct error *e)
 {
     OWNED char *prefix = staging_prefix(f, mark);
-    struct staging s = {&f->names, prefix, move_to_free_name};
+    struct staging s = {&f->names, prefix, move_to_free_name, NULL};
     int rc = staging_exists(&s, e);
     if (rc != 1) {
         return rc;
@@ -213,23 +217,25 @@ static int commit_rows(const struct remote_folder *f, const struct mark *mark, s
     return as_down(rc, e);
 }
 
-static int send_plain(const struct remote_folder *f, const struct publication *p,
-                      const struct mark *mark, struct error *e)
+static int send_plain(struct remote_folder *f, const struct publication *p, const struct mark *mark,
+                      struct error *e)
 {
     OWNED char *name = mark_to_line(mark);
     OWNED char *format = memory_copy(p->manifest->part.data, p->manifest->part.size);
     OWNED char *path = text_format("%s/%s.%s", f->hidden, name, part_extension(format));
     struct copy copy = {.disk = f->disk, .file = {.fd = -1}};
     int rc = copy_rows(&copy, p, path, e);
+    old_parts_count(&f->old_parts, copy.size);
     rc = rc == 0 ? commit_rows(f, mark, e) : rc;
     return rc == 0 ? as_down(give_name(f, mark, path, e), e) : rc;
 }
 
-static int send_spool(const struct remote_folder *f, const struct publication *p,
-                      const struct mark *mark, struct error *e)
+static int send_spool(struct remote_folder *f, const struct publication *p, const struct mark *mark,
+                      struct error *e)
 {
     OWNED char *prefix = staging_prefix(f, mark);
-    int rc = staging_write(&(struct staging){&f->names, prefix, NULL}, p, mark->epoch, e);
+    struct staging s = {&f->names, prefix, NULL, &f->old_parts};
+    int rc = staging_write(&s, p, mark->epoch, e);
     rc = rc == 0 ? commit_rows(f, mark, e) : rc;
     rc = rc == 0 ? move_staged(f, mark, e) : rc;
     return rc == MILL_ECORRUPT ? rc : as_down(rc, e);
@@ -299,11 +305,25 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
     return as_down(rc, e);
 }
 
+static void note_sent(struct remote_folder *f, const struct publication *p, uint64_t epoch)
+{
+    struct remote *r = &f->base.remote;
+    int64_t time_ms = p->manifest->time_ms;
+    uint64_t bytes = 0;
+    for (; p != NULL; p = p->next) {
+        row_counts_add_sent(&r->counts, r->base.graph, p->manifest->row_count);
+        bytes += p->manifest->byte_count;
+    }
+    old_parts_published(&f->old_parts, epoch);
+    small_parts_note(&f->small_parts, &r->base, time_ms, bytes,
+                     old_parts_are_fewer(&f->old_parts, SMALL_PARTS_MAX));
+}
+
 static int send_rows(struct remote *r, const struct publication *p, uint64_t skipped,
                      struct error *e)
 {
     (void)skipped;
-    const struct remote_folder *f = of(r);
+    struct remote_folder *f = of(r);
     struct mark mark = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
     struct folder_lock *lock = NULL;
     int rc = take_lock(f, &lock, e);
@@ -312,10 +332,10 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
         rc = slice_is(p->manifest->part, SPOOL) ? send_spool(f, p, &mark, e)
                                                 : send_plain(f, p, &mark, e);
     }
-    folder_lock_release(lock);
-    for (; p != NULL && rc == 0; p = p->next) {
-        row_counts_add_sent(&r->counts, r->base.graph, p->manifest->row_count);
+    if (rc == 0) {
+        note_sent(f, p, mark.epoch);
     }
+    folder_lock_release(lock);
     return rc;
 }
 
@@ -336,12 +356,21 @@ static int open_output(struct output *o, struct error *e)
     f->folder = o->graph->target;
     f->hidden = text_path(f->folder, REMOTE_HIDDEN_FOLDER);
     f->names = target_of(f->disk, f->folder, o->env->store_id);
+    old_parts_open(&f->old_parts, o, &f->names);
     return remote_roll_open(o, e);
+}
+
+static int prepare(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
+                   struct buffer *manifest, struct error *e)
+{
+    old_parts_see_time(&of(o)->old_parts, epoch->clock_ms);
+    return remote_roll_prepare(o, epoch, rows, manifest, e);
 }
 
 static void close_output(struct output *o)
 {
     remote_roll_close(o);
+    old_parts_close(&of(o)->old_parts);
     target_deinit(&of(o)->names);
     memory_free(of(o)->hidden);
 }
@@ -369,7 +398,7 @@ const struct output_ops output_to_remote_files = {
     .remote = &folder_ops,
     .open = open_output,
     .close = close_output,
-    .prepare = remote_roll_prepare,
+    .prepare = prepare,
     .commit_into = remote_roll_commit_into,
     .committed = remote_roll_committed,
     .is_idle = remote_roll_is_idle,

@@ -18,6 +18,7 @@
 #include "base/failpoint.h"
 #include "base/text.h"
 #include "connectors/files/output/folder_head.h"
+#include "connectors/files/output/small_parts.h"
 #include "connectors/files/output/staging.h"
 #include "pipeline/output/files/folder_mark.h"
 #include "pipeline/output/remote.h"
@@ -30,6 +31,7 @@ struct shared_folder {
     struct remote remote;
     struct target names;
     struct folder_head head;
+    struct small_parts small_parts;
 };
 
 static struct shared_folder *of(void *output)
@@ -133,7 +135,7 @@ static int move_once(const struct disk *disk, const char *from, const char *to, 
 static int finish(const struct shared_folder *f, struct error *e)
 {
     OWNED char *prefix = folder_head_path(&f->head, f->head.version, "");
-    struct staging s = {&f->names, prefix, move_once};
+    struct staging s = {&f->names, prefix, move_once, NULL};
     int rc = staging_exists(&s, e);
     rc = rc == 1 ? staging_move(&s, e) : rc;
     return rc == 0 ? folder_head_sweep(&f->head, e) : rc;
@@ -195,13 +197,15 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     struct mark mark = remote_mark_after(r, p->manifest, MARK_ALL_ROWS);
     struct folder_version next = folder_head_next(&f->head);
     OWNED char *prefix = folder_head_path(&f->head, next, "");
-    int rc = staging_write(&(struct staging){&f->names, prefix, NULL}, p, next.number, e);
+    int rc = staging_write(&(struct staging){&f->names, prefix, NULL, NULL}, p, next.number, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_sync, e) : rc;
     rc = rc == 0 ? commit(f, next, &mark, &r->shared->next_columns, e) : give_up(f, next, rc);
     if (rc != 0) {
         return rc;
     }
     row_counts_add_sent(&r->counts, r->base.graph, p->manifest->row_count);
+    small_parts_note(&f->small_parts, &r->base, p->manifest->time_ms, p->manifest->byte_count,
+                     false);
     return finish(f, e);
 }
 

@@ -38,11 +38,12 @@ static int publish_files(const struct publication *p, const struct staging *s, c
 }
 
 /* The manifest's id distinguishes our staged files from those of a copy of the store. */
-int spool_part_publish(const struct publication *p, const struct target *t, struct error *e)
+int spool_part_publish(const struct publication *p, const struct target *t,
+                       struct old_parts *old_parts, struct error *e)
 {
     OWNED char *done = part_published_path(p->manifest);
     OWNED char *prefix = text_format("%s.%016" PRIx64, p->path, p->manifest->id);
-    struct staging s = {t, prefix, move_unless_there};
+    struct staging s = {t, prefix, move_unless_there, old_parts};
     int rc = part_begin_publishing(p, t, done, e);
     rc = rc == 1 ? publish_files(p, &s, done, e) : rc;
     rc = rc == 0 ? disk_sync_folder(t->disk, t->hidden, e) : rc;

@@ -9,9 +9,11 @@
  */
 #pragma once
 
+#include "connectors/files/output/old_parts.h"
 #include "pipeline/output/files/part.h"
 
 /** As part_publish. */
-int spool_part_publish(const struct publication *p, const struct target *t, struct error *e);
+int spool_part_publish(const struct publication *p, const struct target *t,
+                       struct old_parts *old_parts, struct error *e);
 /** manifest_ops.find_leftover */
 char *spool_part_find_leftover(const struct manifest *m);

@@ -5,6 +5,7 @@
 #include "base/failpoint.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "connectors/files/output/old_parts.h"
 #include "pipeline/data/lines.h"
 #include "pipeline/output/forms/convert.h"
 
@@ -94,6 +95,9 @@ static int end_file(struct file_sink *sink, struct error *e)
     struct writing *w = (struct writing *)sink;
     int rc = syncs_singly(w->disk, w->count++) ? disk_sync(w->disk, &w->file, e) : 0;
     disk_close(w->disk, &w->file);
+    if (w->staging->old_parts != NULL) {
+        old_parts_count(w->staging->old_parts, w->file_size);
+    }
     return rc;
 }
 

@@ -15,11 +15,14 @@
 #include "pipeline/output/files/target.h"
 #include "pipeline/output/output.h"
 
+struct old_parts;
+
 struct staging {
     const struct target *target;
     const char *prefix; /**< a path in the hidden folder */
     /** Give a staged file its name, of which the folder exists. Nothing needs to be synced. */
     int (*move)(const struct disk *disk, const char *from, const char *to, struct error *e);
+    struct old_parts *old_parts; /**< counts the files that are written; or NULL */
 };
 
 /** @return 1: the files are staged; 0: they are not; or an error of the disk */

@@ -45,7 +45,8 @@ static int write_letter(struct misfits *m, const struct graph_output *output, st
     if (m->letters.written + b->size > m->room) {
         return error_set(e, MILL_EFAILED,
                          "%s: the dead letters would exceed dead_letters_max, so nothing of batch "
-                         "%" PRIu64 " was committed: %s",
+                         "%" PRIu64 " was committed: %s. With dead_letters_when_full = "
+                         "\"drop_oldest\", the job goes on",
                          output->label, m->epoch, reason);
     }
     int rc = mill_row_end(&m->letters, &no_key);
@@ -90,7 +91,8 @@ void misfits_begin(struct misfits *m, const struct host_epoch *epoch, uint64_t d
     uint64_t max = m->graph->options.dead_letters_max;
     m->epoch = epoch->number;
     m->sink.is_retry = epoch->is_retry;
-    m->room = epoch->is_retry ? UINT64_MAX : dead_bytes < max ? max - dead_bytes : 0;
+    bool has_limit = !epoch->is_retry && !m->graph->options.drops_dead_letters;
+    m->room = !has_limit ? UINT64_MAX : dead_bytes < max ? max - dead_bytes : 0;
     rows_clear(&m->letters);
     reasons_clear(&m->reasons);
 }

@@ -49,8 +49,11 @@ local JOB_OPTIONS = {
       help = "The maximum size of one result of `rows:collect()` or another method of "
          .. "[rows](outputs.md#rows)." },
    dead_letters_max = { type = "size", default = "1GiB", min = MIB,
-      help = "The maximum total size of the dead letters. A batch that would exceed it is not "
-         .. "committed, and the job stops." },
+      help = "The maximum total size of the dead letters. The log warns at half of it." },
+   dead_letters_when_full = { type = "choice", default = "stop", "stop", "drop_oldest",
+      help = 'What happens at `dead_letters_max`. `"stop"` stops the job, and does not commit the '
+         .. 'batch. `"drop_oldest"` [deletes the oldest](limits.md#dead-letters), and counts '
+         .. "them." },
    received_max = { type = "size", default = "10GiB", min = 256 * MIB,
       help = "The maximum disk space for the input log of each receiving source, such as "
          .. "`stdin` or `listen`." },

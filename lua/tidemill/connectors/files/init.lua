@@ -104,6 +104,16 @@ return {
                   help = 'Collect the rows of several batches in one file, up to an age (`"10m"`) '
                      .. 'or a size (`"64MiB"`).',
                },
+               keep = {
+                  type = "duration", min = 1000, otherwise = "files stay",
+                  help = "[Delete the output's own files](connectors/files.md#deleting-old-files) "
+                     .. "at this age. Not on S3.",
+               },
+               keep_max = {
+                  type = "size", min = 2 ^ 20, otherwise = "no limit",
+                  help = "Delete the output's oldest files when all of them take more disk space "
+                     .. "than this. Not on S3.",
+               },
                remote = {
                   type = "boolean", default = false,
                   help = "Keep the job running while the folder is "

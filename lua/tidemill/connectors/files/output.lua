@@ -34,6 +34,28 @@ local function refuse_s3_options(checked)
    end
 end
 
+---@return string
+local function refuse_keep()
+   return "instances share the folder, so none deletes its files; remove keep and keep_max, and "
+      .. "delete old files with a timer, as in: find FOLDER -name 'part-*' -mtime +7 -delete"
+end
+
+--- The settings of engine/connectors/files/output/old_parts.h.
+---@param node table
+---@param checked table the options of to_files
+---@param is_s3 boolean
+local function set_limits(node, checked, is_s3)
+   if not (checked.keep or checked.keep_max) then return end
+   if is_s3 then
+      options.fail("to_files: keep and keep_max do not delete objects on S3; remove them, and give "
+         .. "the bucket a lifecycle rule that expires the prefix PREFIX/part-, or PREFIX/FIELD= "
+         .. "with partition_by. It must not cover PREFIX/.tidemill-mark/")
+   end
+   node.refuse_cluster = refuse_keep
+   node.settings.keep_ms, node.settings.bytes_max = checked.keep, checked.keep_max or 0
+   node.settings.counts_blocks = true
+end
+
 --- A file in the folder for each batch with rows. With `roll`, a file holds the rows of many
 --- batches, until it is that old or that large. With `remote`, and for S3, rows wait in the data
 --- directory.
@@ -53,6 +75,7 @@ function M.to_files(dir, given)
          remote = checked.remote or nil,
       }, checked),
    }
+   set_limits(node, checked, is_s3)
    if is_s3 then
       folders.bucket.write("to_files", node, dir, checked)
    else
