@@ -13,9 +13,11 @@ const format = (() => {
   const compact = numbers({ notation: "compact", maximumSignificantDigits: 4 });
   const two = (...parts) => parts.map((n) => String(n).padStart(2, "0"));
 
-  const inUnits = (units) => (n) => {
-    const [size, unit] = units.findLast(([size]) => Math.abs(n) >= size) ?? units[0];
-    return `${rough(n / size)} ${unit}`;
+  /** The result also has sizeOf(n): the size of the unit in which it shows n. */
+  const inUnits = (units) => {
+    const unitOf = (n) => units.findLast(([size]) => Math.abs(n) >= size) ?? units[0];
+    return Object.assign((n) => `${rough(n / unitOf(n)[0])} ${unitOf(n)[1]}`,
+      { sizeOf: (n) => unitOf(n)[0] });
   };
 
   return {
@@ -33,10 +35,13 @@ const format = (() => {
       const date = new Date(ms);
       return two(date.getFullYear(), date.getMonth() + 1, date.getDate()).join("-");
     },
-    time(ms) {
-      const isToday = format.day(ms) === format.day(Date.now());
-      return isToday ? format.clock(ms) : `${format.day(ms)} ${format.clock(ms)}`;
+    /** The offset at that time: "UTC", "UTC+1", "UTC-3:30". */
+    zone(ms) {
+      const minutes = Math.round(-new Date(ms).getTimezoneOffset());
+      const [hours, rest] = [Math.floor(Math.abs(minutes) / 60), Math.abs(minutes) % 60];
+      return minutes ? `UTC${minutes < 0 ? "-" : "+"}${hours}${rest ? `:${two(rest)}` : ""}` : "UTC";
     },
+    time: (ms) => `${format.day(ms)} ${format.clock(ms)} ${format.zone(ms)}`,
     key: (key) => (Array.isArray(key) ? key.map(format.key).join(" · ") : format.text(key)),
     text: (v) => (typeof v === "string" ? v : v == null ? "" : JSON.stringify(v)),
     value: (v) => (typeof v === "number" ? format.number(v) : format.text(v)),

@@ -1,5 +1,8 @@
 """The page as a person uses it: clicks and keys go in, and what it shows is compared with the
 input. One browser serves all steps, because starting it takes longer than they do."""
+import json
+import re
+
 from browser import Browser
 from harness import check, check_equal
 from served import SHOP, Served, sell, shop
@@ -30,7 +33,7 @@ def read_charts(place, browser):
 
 def use_keys(browser):
     browser.press(*["Tab"] * 8, "ArrowLeft", "ArrowLeft")  # six tabs, the theme, the first chart
-    browser.reads(".cursor, .legend b", ["2020-01-01 12:00:00", "–", "7", "30"])
+    browser.reads(".cursor, .legend b", ["2020-01-01 12:00:00 UTC", "–", "7", "30"])
     browser.press("2")
     browser.reads(f"{card('Records')} b", ["7"])
     browser.reads(f"{card('Watermark')} .title", "2020-01-01 12:02:00")
@@ -171,6 +174,42 @@ def test_thresholds_are_in_the_scale_of_their_chart(place):
     job.stop()
 
 
+AXES = """local mill = require "tidemill"
+local job = mill.job("shop", { batch = "200ms", workers = 1 })
+local rows = job:file_stream("in", { format = "json" })
+rows:to_dashboard("room", { kind = "line", time = "time", value = "room",
+   threshold = { warm = 24, fire = 400, frost = -90 } })
+rows:to_dashboard("meter", { kind = "line", time = "time", value = "meter", unit = "kWh" })
+return job
+"""
+
+
+def test_axes_fit_their_lines_and_have_dates_and_zones(place):
+    march_28_ms = 1585353600000  # 2020, in UTC. Berlin goes over to summer time 25 hours later
+    place.write("in/rows.json", "".join(
+        json.dumps({"time": march_28_ms + i * 36 * 3600000, "room": 20 + i, "meter": 123456789 + i})
+        + "\n" for i in range(3)))
+    job = Served(place, place.write("shop.lua", AXES).name)
+    with Browser(place) as browser:
+        browser.call("Emulation.setTimezoneOverride", timezoneId="Europe/Berlin")
+        browser.open(job.url)
+        browser.reads(f"{card('room')} .y", ["20", "21", "22", "23", "24"])
+        browser.reads(".threshold, .far", ["warm 24", "↓ frost -90", "↑ fire 400"])
+        browser.reads(f"{card('room')} .title span", ["2020-03-31 02:00:00 UTC+2"])
+        browser.reads(f"{card('room')} .zone", ["UTC+1, then UTC+2"])
+        browser.reads(f"{card('room')} .x", ["2020-03-29", "2020-03-30", "2020-03-31"])
+        browser.reads(f"{card('meter')} .y", "123,456,789.5")
+        check(browser.value("""[...document.querySelectorAll(".y")].every((label) =>
+            label.getBoundingClientRect().x > label.closest(".card").getBoundingClientRect().x)"""),
+              "a label is outside its card")
+        browser.call("Emulation.setTimezoneOverride", timezoneId="America/St_Johns")
+        browser.reads(f"{card('room')} .title span", ["2020-03-30 21:30:00 UTC-2:30"])
+        browser.press("2")
+        browser.wait("document.querySelector('.x').innerText",
+                     lambda text: re.fullmatch(r"\d\d:\d\d(:\d\d)?\n\d{4}-\d\d-\d\d", text))
+    job.stop()
+
+
 def test_a_change_is_shown_before_its_reload_and_marked_after_it(place):
     job = shop(place, [(0, "tea", 4), (0, MARKUP, 9)])
     job.wait_for_records(2)
@@ -206,10 +245,10 @@ return job
 def test_the_page_lists_what_fires_also_after_a_crash(place):
     sell(place, (0, MARKUP, 1500), (1, "tea", 200), (1, "salt", 5), (2, "salt", 5))
     job = Served(place, place.write("shop.lua", ALERTS).name)
-    first = f"{MARKUP} firing 2020-01-01 12:00:00 1,500"
+    first = f"{MARKUP} firing 2020-01-01 12:00:00 UTC 1,500"
     with Browser(place) as browser:
         browser.open(job.url)
-        browser.reads(f"{card('Dear')} tbody tr", [first, "tea firing 2020-01-01 12:01:00 200"])
+        browser.reads(f"{card('Dear')} tbody tr", [first, "tea firing 2020-01-01 12:01:00 UTC 200"])
         check_equal(browser.value("document.images.length"), 0, "elements made of keys")
         job.running.kill()
         job = Served(place, "shop.lua")

@@ -40,8 +40,9 @@ local TO_DASHBOARD = {
    threshold = {
       type = "any", shape = "number|string|table<string|integer, number|string>",
       help = "Draws a threshold in a line or bar chart: one number, or up to 8 named ones such as "
-         .. "`{ warning = 300, critical = 500 }`. The axis extends to include them, and the "
-         .. "highest is red.",
+         .. "`{ warning = 300, critical = 500 }`. The highest is red. The axis extends to "
+         .. "include them, unless that would flatten the lines; such a threshold is named under "
+         .. "the chart.",
    },
 }
 
