@@ -1,5 +1,5 @@
 // The frame of the page: header, tabs, theme and token. redraw() draws the open tab from the last
-// report (engine/observe/web/report.h).
+// report (engine/observe/web/report.h), or the list of a folder's jobs.
 "use strict";
 
 const TABS = [
@@ -11,7 +11,27 @@ const TABS = [
   { id: "script", title: "Script", view: scriptView, load: loadScriptTab },
 ];
 
-const page = { report: null, error: null, isDrawDue: false };
+// "job" runs alone, "folder" is the list of jobs, and "member" is a job of a folder.
+const PLACE = document.body.dataset.place;
+const IS_LIST = PLACE === "folder";
+
+const page = { report: null, jobs: null, error: null, isDrawDue: false };
+
+function connect() {
+  return IS_LIST ? followJobs() : follow(onEvent);
+}
+
+/** Before a job of a folder has answered, only the address has its name. */
+function pageName() {
+  if (IS_LIST) return "Jobs";
+  if (page.report || PLACE !== "member") return page.report?.job.name;
+  const name = location.pathname.split("/").at(-2);
+  try {
+    return decodeURIComponent(name);
+  } catch {
+    return name;
+  }
+}
 
 function openTab() {
   return TABS.find(({ id }) => location.hash === `#${id}`)
@@ -34,6 +54,7 @@ function switchTheme() {
 
 function statusOf(report) {
   if (server.trouble) return server.trouble.status === 401 ? ["c2", "locked"] : ["c3", "offline"];
+  if (page.jobs) return folderStatus(page.jobs);
   if (!server.isLive || !report) return ["c2", "connecting"];
   if (report.job.hindrance) return ["c2", "waiting"];
   return report.job.unready ? ["c3", "not ready"] : ["c0", "live"];
@@ -45,9 +66,10 @@ function headView(report) {
     "aria-current": tab === openTab() && "page" }, tab.title,
     report && tab.count?.(report) > 0 && h("span.pill.c3", {}, format.compact(tab.count(report))));
   return [
-    h("h1", {}, report?.job.name ?? "tidemill"),
+    h("h1", {}, PLACE === "member" && [h("a", { href: "../../" }, "Jobs"), " / "],
+      IS_LIST ? "tidemill" : pageName() ?? "tidemill"),
     h(`span.pill.${colour}`, { id: "status", role: "status" }, status),
-    h("nav", {}, TABS.map(link)),
+    !IS_LIST && h("nav", {}, TABS.map(link)),
     h("span.faint", { id: "speed" }, report && server.isLive
       && [format.rate(report.samples.records.at(-1) ?? 0), " records/s",
         isInstance(report) && " here"]),
@@ -59,20 +81,25 @@ function headView(report) {
 function tokenView() {
   const unlock = ({ token }) => {
     sessionStorage.token = token.trim();
-    follow(onEvent);
+    connect();
     enterTab();
   };
-  return card("narrow", "This needs the job's token", "",
-    h("p.faint", {}, "Find it in the job's ", h("code", {}, "TIDEMILL_HTTP_TOKEN"),
-      ", or else in the file ", h("code", {}, "http.token"), " of its data directory."),
+  const owner = PLACE === "job" ? "job" : "folder";
+  return card("narrow", `This needs the ${owner}'s token`, "",
+    h("p.faint", {}, `Find it in the ${owner}'s `, h("code", {}, "TIDEMILL_HTTP_TOKEN"),
+      ", or else in the file ", PLACE === "job"
+        ? [h("code", {}, "http.token"), " of its data directory."]
+        : [h("code", {}, ".tidemill/http.token"), "."]),
     form("unlock", unlock, h("input", { name: "token", type: "password", "aria-label": "Token" }),
       h("button.primary", {}, "Unlock")),
-    sessionStorage.token && h("p.problem", { role: "alert" }, "The job refused this token."));
+    sessionStorage.token && h("p.problem", { role: "alert" }, `The ${owner} refused this token.`));
 }
 
 function notice(report) {
   if (server.trouble?.status) return server.trouble.message;
-  if (server.trouble) return "The job has ended or cannot be reached. This page keeps trying.";
+  if (server.trouble) {
+    return `${IS_LIST ? "tidemill" : "The job"} has ended or cannot be reached. This page keeps trying.`;
+  }
   const verdict = report?.job.hindrance ? "takes no input" : "is not ready";
   return page.error?.message ?? (report?.job.unready && `The job ${verdict}: ${report.job.unready}.`);
 }
@@ -81,12 +108,13 @@ function draw() {
   const { report } = page;
   const tab = openTab();
   const isLocked = page.error?.status === 401 || server.trouble?.status === 401;
+  const view = () => (page.jobs ? jobsView(page.jobs) : report && tab.view(report));
   page.isDrawDue = false;
-  document.title = report ? `${report.job.name} · tidemill` : "tidemill";
+  document.title = pageName() ? `${pageName()} · tidemill` : "tidemill";
   patch(document.getElementById("head"), headView(report));
   patch(document.querySelector("main"), [
     h("p.notice", { role: "alert" }, !isLocked && (notice(report) || clusterNotice(report))),
-    h("div.stack", { id: `tab-${tab.id}` }, isLocked ? tokenView() : report && tab.view(report)),
+    h("div.stack", { id: `tab-${tab.id}` }, isLocked ? tokenView() : view()),
   ]);
 }
 
@@ -117,14 +145,14 @@ function enterTab() {
     sessionStorage.token = location.hash.slice("#token=".length);
     history.replaceState(null, "", location.pathname);
   }
-  attempt(async () => openTab().load?.());
+  if (!IS_LIST) attempt(async () => openTab().load?.());
 }
 
 function onKey(event) {
   if (event.ctrlKey || event.altKey || event.metaKey) return;
   if (event.target.matches("input, select")) return;
   if (event.key === "t") switchTheme();
-  if (TABS[event.key - 1]) location.hash = TABS[event.key - 1].id;
+  if (!IS_LIST && TABS[event.key - 1]) location.hash = TABS[event.key - 1].id;
 }
 
 function followTheme() {
@@ -139,10 +167,10 @@ function followTheme() {
 addEventListener("hashchange", enterTab);
 addEventListener("focus", () => openTab().id === "script" && loadChanges()); // back from an editor
 addEventListener("keydown", onKey);
-document.addEventListener("visibilitychange", () => follow(onEvent));
+document.addEventListener("visibilitychange", connect);
 followTheme();
 draw();
 requestAnimationFrame(() => setTimeout(() => { // after the first paint
   enterTab();
-  follow(onEvent);
+  connect();
 }));

@@ -98,7 +98,11 @@ void child_start(struct child *c)
     c->is_stopped = c->is_reloaded = false;
     c->started_us = clock_elapsed_us();
     c->state = CHILD_RUNS;
+    options.extra = c->open_extra != NULL ? c->open_extra(c) : 0;
     int failure = process_start(c->loop, &options, &c->process);
+    if (options.extra != 0) {
+        close(options.extra);
+    }
     if (failure != 0) {
         wait_to_start(c, uv_strerror(-failure));
     }

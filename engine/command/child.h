@@ -23,7 +23,9 @@ struct child {
     const char *name;               /**< for messages; borrowed */
     char **arguments;               /**< borrowed: the program, its arguments, and NULL */
     void (*ended)(struct child *c); /**< the program has ended; the state says what follows */
-    void *context;                  /**< the owner's */
+    /** Return the next process's PROCESS_EXTRA_FD, which is then closed here; 0: none. Or NULL. */
+    int (*open_extra)(struct child *c);
+    void *context; /**< the owner's */
 
     enum child_state state;
     uv_process_t *process; /**< RUNS */

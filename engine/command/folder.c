@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "change/reload/watch.h"
 #include "command/child.h"
+#include "command/folder_web.h"
 #include "runtime/run/log_queue.h"
 #include "runtime/run/log_writer.h"
 #include "runtime/run/loop.h"
@@ -23,7 +24,8 @@ struct script {
     char *path;
     char **arguments;
     struct child child;
-    struct watcher *watcher; /* while it does not run; may be NULL otherwise */
+    struct listed_script *listed; /* NULL: without --http */
+    struct watcher *watcher;      /* while it does not run; may be NULL otherwise */
     struct disk_entry file;
     bool is_there; /* in the folder, at the last check */
 };
@@ -33,6 +35,7 @@ struct folder_runner {
     char *const *arguments;
     struct disk disk;
     struct loop loop;
+    struct folder_web *web;  /* NULL: without --http */
     struct watcher *watcher; /* of the folder */
     uv_timer_t period;       /* of the service */
     uint64_t stop_steps;
@@ -66,6 +69,11 @@ static void wait_for_save(struct script *s)
 
 static void on_ended(struct child *c);
 
+static int open_socket(struct child *c)
+{
+    return folder_web_open_socket(((struct script *)c->context)->listed);
+}
+
 static char **make_arguments(char *const *first, char *script)
 {
     size_t count = 0;
@@ -89,11 +97,16 @@ static struct script *script_create(struct folder_runner *f, const char *name)
                               .ended = on_ended,
                               .context = s};
     child_init(&s->child);
+    if (f->web != NULL) {
+        s->listed = folder_web_add(f->web, &s->child);
+        s->child.open_extra = open_socket;
+    }
     return s;
 }
 
 static void script_free(struct script *s)
 {
+    folder_web_remove(s->listed);
     watcher_close(s->watcher);
     child_deinit(&s->child);
     memory_free(s->arguments);
@@ -317,15 +330,18 @@ static void serve(struct folder_runner *f)
 
 static void close_all(struct folder_runner *f)
 {
+    folder_web_stop(f->web);
     for (uint32_t i = 0; i < f->count; i++) {
         script_free(f->scripts[i]);
     }
     memory_free(f->scripts);
     watcher_close(f->watcher);
     loop_close(&f->loop);
+    folder_web_destroy(f->web);
 }
 
-int folder_run(const char *path, char *const *arguments, struct error *e)
+int folder_run(const char *path, char *const *arguments, const struct web_options *http,
+               struct error *e)
 {
     struct folder_runner f = {.path = path, .arguments = arguments, .disk = disk_real};
     struct loop_calls calls = {.context = &f, .notified = on_hangup, .signalled = on_signal};
@@ -335,7 +351,8 @@ int folder_run(const char *path, char *const *arguments, struct error *e)
     loop_hear_signals(&f.loop);
     f.watcher = watcher_create(&f.loop.uv, on_changed, &f);
     watcher_set(f.watcher, paths, 1, clock_now_ms(&clock_machine));
-    int rc = scan_folder(&f, e);
+    int rc = http == NULL ? 0 : folder_web_start(&f.web, &f.loop.uv, http, e);
+    rc = rc == 0 ? scan_folder(&f, e) : rc;
     if (rc == 0) {
         serve(&f);
     }

@@ -14,11 +14,16 @@
 
 #include "base/error.h"
 
+struct web_options;
+
 /**
  * Run until SIGINT or SIGTERM, which end all processes with their last epoch. A second signal ends
  * everything at once.
  * @param path  the folder
  * @param arguments  of a process, before its script: the program and its options, and NULL
- * @return 0; MILL_EFAILED: a process has failed at its end; or why the folder cannot be read
+ * @param http  where to serve the jobs' pages and metrics (command/folder_web.h); or NULL
+ * @return 0; MILL_EFAILED: a process has failed at its end; or why the folder cannot be read, or
+ *         the address cannot be used
  */
-int folder_run(const char *path, char *const *arguments, struct error *e);
+int folder_run(const char *path, char *const *arguments, const struct web_options *http,
+               struct error *e);

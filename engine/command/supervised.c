@@ -1,5 +1,6 @@
 #include "command/supervised.h"
 
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -8,6 +9,7 @@
 
 #include "base/machine/process_handle.h"
 #include "base/thread.h"
+#include "pipeline/receive/process.h"
 
 /* A job may still be in a function that runs for long, and nobody is left to kill it. */
 #define END_WAIT_MS 10000
@@ -24,6 +26,7 @@ static void *end_after_parent(void *nothing)
 
 void supervised_begin(int64_t parent)
 {
+    (void)fcntl(PROCESS_EXTRA_FD, F_SETFD, FD_CLOEXEC); /* with --http: its socket */
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     int failure = process_handle_open(&parent_handle, (pid_t)parent);
     if (getppid() != parent) {

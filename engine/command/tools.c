@@ -31,6 +31,7 @@
 #include "command/waiting_letters.h"
 #include "job/start/lock_file.h"
 #include "job/start/versions.h"
+#include "observe/web/gate.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/script/values.h"
 #include "runtime/control/stop.h"
@@ -103,6 +104,20 @@ static struct texts arguments_of(lua_State *L, int index, const char *program)
     return list;
 }
 
+/* The table comes from tidemill.tools.http, and keeps the texts alive. */
+static struct web_options read_http(lua_State *L, int index, bool shows_token)
+{
+    return (struct web_options){
+        .address = values_text(L, index, "address").data,
+        .hosts = values_text(L, index, "hosts").data,
+        .page = values_text(L, index, "page").data,
+        .port = (uint32_t)values_number(L, index, "port"),
+        .tls = {values_text(L, index, "certificate").data, values_text(L, index, "key").data,
+                values_text(L, index, "ca").data},
+        .shows_token = shows_token,
+    };
+}
+
 static int run_folder(lua_State *L)
 {
     struct error e = {0};
@@ -114,7 +129,12 @@ static int run_folder(lua_State *L)
                  ? 0
                  : error_set(&e, MILL_EFAILED, "cannot find the program's own file in /proc");
     struct texts arguments = arguments_of(L, 2, program);
-    rc = rc == 0 ? folder_run(path, arguments.items, &e) : rc;
+    struct web_options http;
+    bool has_http = lua_istable(L, 3);
+    if (has_http) {
+        http = read_http(L, 3, values_flag(L, 3, "shows_token") && isatty(STDERR_FILENO) == 1);
+    }
+    rc = rc == 0 ? folder_run(path, arguments.items, has_http ? &http : NULL, &e) : rc;
     texts_clear(&arguments);
     return outcome_push(L, rc, &e);
 }

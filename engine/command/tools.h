@@ -13,9 +13,9 @@
  *     engine.jobs(root)              -> a list of the jobs below a folder (command/job_list.h)
  *     engine.is_folder(path)         -> whether the folder exists
  *     engine.make_folder(path)       -> true; or nil, message, also if it is there already
- *     engine.run_folder(path, options)
+ *     engine.run_folder(path, options, http)
  *                                    -> exit code, message: runs its scripts (command/folder.h),
- *                                    each in a process that has these options
+ *                                    each in a process that has these options; http may be nil
  *     engine.supervise(parent, folder)
  *                                    from now on this is such a process (command/supervised.h)
  *     engine.is_terminal()           -> whether standard output is a terminal

@@ -114,7 +114,6 @@ def test_a_wrong_start_says_what_to_do(place):
         (["--http-host", "mill.example"], 2, "needs --http"),
     ]:
         place.run("run", "shop.lua", *words).exits(code).says(message)
-    place.run("run", "in", "--http", 0).exits(2).says("--http is for one job")
     place.run("run", "shop.lua", "--once", "--http", 0).exits(0)
 
 

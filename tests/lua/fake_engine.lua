@@ -100,8 +100,8 @@ end
 function M.is_folder() return M.answers.is_folder or false end
 
 --- answers.run_folder = {exit code, message}
-function M.run_folder(path, arguments)
-   M.folder = { path = path, arguments = arguments }
+function M.run_folder(path, arguments, http)
+   M.folder = { path = path, arguments = arguments, http = http }
    return unpack(M.answers.run_folder or { 0 })
 end
 

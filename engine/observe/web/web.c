@@ -1,5 +1,8 @@
 #include "observe/web/web.h"
 
+#include <fcntl.h>
+#include <sys/socket.h>
+
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -11,39 +14,18 @@
 #include "observe/web/script_route.h"
 #include "observe/web/showing.h"
 #include "observe/web/state_route.h"
-#include "observe/web/token.h"
-#include "pipeline/receive/http_guard.h"
-#include "pipeline/receive/tls_server.h"
+#include "pipeline/data/cell.h"
+#include "pipeline/data/pack.h"
+#include "pipeline/receive/process.h"
 #include "runtime/run/service/service.h"
 
-#define NONCE_MARK "@NONCE@"
 /* The lines of to_metrics also have their names, and their numbers as text. */
 #define METRICS_BYTES_MAX                                                                          \
     (LIMIT_CONTROL_ANSWER_BYTES + (size_t)4 * LIMIT_SERIES_BYTES * LIMIT_OUTPUTS_MAX)
 
-/* The page runs only its own scripts, talks only to us, and cannot turn text into markup. */
-#define PAGE_POLICY                                                                                \
-    "default-src 'none'; script-src 'nonce-%s'; style-src 'nonce-%s'; connect-src 'self'; "        \
-    "img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "                 \
-    "require-trusted-types-for 'script'"
-
-/* clang-format off */
-static const char *const headers[] = {
-    "Cache-Control", "no-store",
-    "Cross-Origin-Resource-Policy", "same-origin",
-    "X-Content-Type-Options", "nosniff",
-    "WWW-Authenticate", "Bearer",
-    NULL,
-};
-/* clang-format on */
-
 struct web {
-    struct web_options options;
-    bool is_exposed; /* other machines can reach the listener */
-    char *token;
+    struct gate gate;
     struct runner *runner;
-    struct http_listener *listener;
-    struct tls_server *tls; /* NULL: plain text */
     struct showing showing;
     struct event_stream event_stream;
     struct state_route states;
@@ -52,26 +34,6 @@ struct web {
 };
 
 /* --- routes --- */
-
-static void answer_page(const struct web *w, struct http_call *call, unsigned status)
-{
-    OWNED char *nonce = token_make();
-    OWNED char *policy = text_format(PAGE_POLICY, nonce, nonce);
-    OWNED_BUFFER page = {.max = MIB};
-    const char *rest = w->options.page;
-    for (const char *mark = NULL; (mark = strstr(rest, NONCE_MARK)) != NULL;) {
-        (void)!buffer_printf(&page, "%.*s%s", (int)(mark - rest), rest, nonce);
-        rest = mark + strlen(NONCE_MARK);
-    }
-    (void)!buffer_append_text(&page, rest);
-    http_answer_header(call, "Content-Security-Policy", policy);
-    http_answer(call, status, "text/html; charset=utf-8", buffer_slice(&page));
-}
-
-static void page(struct web *w, struct http_call *call)
-{
-    answer_page(w, call, 200);
-}
 
 static void events(struct web *w, struct http_call *call)
 {
@@ -101,14 +63,50 @@ static void ready(struct web *w, struct http_call *call)
     }
 }
 
+static void write_metrics(struct web *w, struct slice report, struct buffer *into)
+{
+    metrics_write(report, &w->event_stream.time_series, into);
+    series_sets_write(&w->showing.series, w->runner->now->job.graph, into);
+}
+
 static void metrics(struct web *w, struct http_call *call)
 {
     OWNED_BUFFER report = {.max = LIMIT_CONTROL_ANSWER_BYTES};
     OWNED_BUFFER text = {.max = METRICS_BYTES_MAX};
     report_pack(w->runner, &w->event_stream.time_series, false, &report);
-    metrics_write(buffer_slice(&report), &w->event_stream.time_series, &text);
-    series_sets_write(&w->showing.series, w->runner->now->job.graph, &text);
-    http_answer(call, 200, "text/plain; version=0.0.4; charset=utf-8", buffer_slice(&text));
+    write_metrics(w, buffer_slice(&report), &text);
+    http_answer(call, 200, METRICS_TYPE, buffer_slice(&text));
+}
+
+/* Each field of a report that the list of jobs shows. */
+static void pack_brief(const struct web *w, struct slice report, struct buffer *into)
+{
+    const struct time_series *series = &w->event_stream.time_series;
+    uint64_t newest = (series->sample_count + TIME_SERIES_SAMPLES - 1) % TIME_SERIES_SAMPLES;
+    OWNED char *hang = service_hang();
+    pack_map(into, 6);
+    pack_copy(into, "job", cell_find(report, "job"));
+    pack_copy(into, "process", cell_find(report, "process"));
+    pack_copy(into, "sums", cell_find(report, "sums"));
+    pack_copy(into, "troubles", cell_find(cell_find(report, "stats"), "troubles"));
+    pack_number(into, "rate", series->samples[newest][TIME_SERIES_RECORDS_PER_S]);
+    pack_text(into, "hang", hang == NULL ? "" : hang);
+}
+
+static void summary(struct web *w, struct http_call *call)
+{
+    OWNED_BUFFER report = {.max = LIMIT_CONTROL_ANSWER_BYTES};
+    OWNED_BUFFER text = {.max = METRICS_BYTES_MAX};
+    OWNED_BUFFER answer = {.max = METRICS_BYTES_MAX + LIMIT_CONTROL_ANSWER_BYTES};
+    report_pack(w->runner, &w->event_stream.time_series, false, &report);
+    if (http_argument(call, "metrics") != NULL) {
+        write_metrics(w, buffer_slice(&report), &text);
+    }
+    pack_map(&answer, 2);
+    pack_name(&answer, "brief");
+    pack_brief(w, buffer_slice(&report), &answer);
+    pack_slice(&answer, "metrics", buffer_slice(&text));
+    http_answer(call, 200, "application/msgpack", buffer_slice(&answer));
 }
 
 static void state(struct web *w, struct http_call *call)
@@ -143,7 +141,7 @@ static const struct route {
     bool is_open; /* the route needs no token on loopback */
     bool is_prefix;
 } routes[] = {
-    {"GET", "/", page, .is_open = true},
+    {"GET", "/", NULL, .is_open = true}, /* the gate answers with the page */
     {"GET", "/changes", changes, .is_open = false},
     {"POST", "/diff", diff, .is_open = false},
     {"GET", "/events", events, .is_open = true},
@@ -166,95 +164,59 @@ static const struct route *find_route(const char *path)
     return NULL;
 }
 
-/* --- who may ask --- */
-
-/*
- * Refuse a request without the token. A browser cannot send the token with its first request, so
- * that refusal has the page as its body. The page is the same for all jobs, and asks for the token.
- */
-static void ask_for_token(const struct web *w, struct http_call *call)
+struct gate_rule web_find_rule(const char *path)
 {
-    const char *accepted = http_header(call, "Accept");
-    if (strcmp(http_path(call), "/") == 0 && accepted != NULL && strstr(accepted, "text/html")) {
-        answer_page(w, call, 401);
-    } else {
-        answer_error(call, 401,
-                     "send the header 'Authorization: Bearer TOKEN' with the job's " TOKEN_VARIABLE
-                     ", or else with the token in the file " TOKEN_FILE " of its data directory");
-    }
+    const struct route *r = find_route(path);
+    return r == NULL ? (struct gate_rule){.method = NULL}
+                     : (struct gate_rule){r->method, r->is_open, r->serve == NULL ? "job" : NULL};
 }
 
-static void admit(void *context, struct http_call *call)
+static struct gate_rule find_inner_rule(const char *path)
 {
-    const struct web *w = context;
-    const struct route *route = find_route(http_path(call));
-    const char *method = strcmp(http_method(call), "HEAD") == 0 ? "GET" : http_method(call);
-    bool needs_token = w->is_exposed || (route != NULL && !route->is_open);
-    if (!http_is_own_host(http_header(call, "Host"), w->options.address, w->options.hosts)) {
-        answer_error(call, 403, "the job does not know this Host; allow it with --http-host NAME");
-    } else if (needs_token && !http_has_token(http_header(call, "Authorization"), w->token)) {
-        ask_for_token(w, call);
-    } else if (route == NULL) {
-        answer_error(call, 404, "no such path; try /, /metrics, /health, /ready or /state");
-    } else if (strcmp(method, route->method) != 0) {
-        http_answer_header(call, "Allow", route->method);
-        answer_error(call, 405, "this path needs another method; see the header Allow");
-    }
+    return strcmp(path, WEB_SUMMARY) == 0 ? (struct gate_rule){.method = "GET"}
+                                          : web_find_rule(path);
 }
 
 static void serve(void *context, struct http_call *call)
 {
-    find_route(http_path(call))->serve(context, call);
-}
-
-static void refuse_tls(void *context)
-{
-    static const char why[] =
-        "--http: a client tried to use TLS; use http://, or give the job --http-certificate";
-    (void)context;
-    log_warn_once(why, "%s", why);
+    const struct route *route = find_route(http_path(call));
+    (route != NULL ? route->serve : summary)(context, call);
 }
 
 /* --- starting and stopping --- */
 
 int web_create(struct web **web, const struct web_options *options, struct error *e)
 {
-    bool is_exposed = !http_is_loopback(options->address) || options->hosts != NULL;
-    char *token = NULL;
-    int rc = token_given(&token, e);
-    if (rc == 0 && token == NULL && is_exposed) {
-        rc = error_set(e, MILL_EINVAL,
-                       "--http: other machines can reach %s; set the environment variable %s, "
-                       "which each client must then send, or use only --http 127.0.0.1:%u",
-                       options->hosts != NULL ? options->hosts : options->address, TOKEN_VARIABLE,
-                       options->port);
-    }
+    struct gate gate;
+    int rc = gate_init(&gate, options, e);
     if (rc == 0) {
         *web = memory_alloc(sizeof **web);
-        **web = (struct web){.options = *options, .is_exposed = is_exposed, .token = token};
+        **web = (struct web){.gate = gate};
         showing_init(&(*web)->showing);
     }
     return rc;
 }
 
-/* Make a token if the user gave none, and say where the page is. Log files never get the token. */
-static void invite(struct web *w)
+/* A job of a folder may start again after a rebuild, so the listener gets a copy of its socket. If
+ * the folder's process could not make that socket, it has warned, and the job runs without it. */
+static int open_gate(struct web *w, struct runner *r, struct error *e)
 {
-    bool is_v6 = strchr(w->options.address, ':') != NULL;
-    OWNED char *url =
-        text_format("http%s://%s%s%s:%u/", w->tls != NULL ? "s" : "", is_v6 ? "[" : "",
-                    w->options.address, is_v6 ? "]" : "", http_listener_port(w->listener));
-    OWNED char *path = text_path(w->runner->data.path, TOKEN_FILE);
-    struct error e;
-    if (w->token != NULL) {
-        log_info("the dashboard is at %s", url);
-    } else if (token_kept(path, &w->token, &e) != 0) {
-        log_warn("%s; the dashboard at %s cannot show state or reload", e.message, url);
-    } else if (w->options.shows_token) {
-        log_info("the dashboard is at %s#token=%s", url, w->token);
-    } else {
-        log_info("the dashboard is at %s and its token is in %s", url, path);
+    bool is_inner = r->options.is_supervised;
+    struct gate_calls calls = {
+        .find = is_inner ? find_inner_rule : web_find_rule,
+        .serve = serve,
+        .context = w,
+        .paths = "/, /metrics, /health, /ready or /state",
+        .token_home = "its data directory",
+    };
+    if (!is_inner) {
+        return gate_listen(&w->gate, &r->loop.uv, &calls, 0, e);
     }
+    int listens = 0;
+    (void)getsockopt(PROCESS_EXTRA_FD, SOL_SOCKET, SO_ACCEPTCONN, &listens,
+                     &(socklen_t){sizeof listens});
+    int socket = listens ? fcntl(PROCESS_EXTRA_FD, F_DUPFD_CLOEXEC, PROCESS_EXTRA_FD) : -1;
+    return socket < 0 ? 0 : gate_listen(&w->gate, &r->loop.uv, &calls, socket, e);
 }
 
 int web_start(struct web *w, struct runner *r, struct error *e)
@@ -262,26 +224,12 @@ int web_start(struct web *w, struct runner *r, struct error *e)
     if (w == NULL) {
         return 0;
     }
-    if (w->options.tls.certificate != NULL &&
-        tls_server_open(&w->tls, &r->loop.uv, "--http", &w->options.tls, e) != 0) {
+    if (showing_restore(&w->showing, &r->data, e) != 0) {
         return error_prefix(e, "--http: ");
     }
-    struct http_listen_options options = {
-        .loop = &r->loop.uv,
-        .host = w->options.address,
-        .port = w->options.port,
-        .clients_max = LIMIT_DASHBOARD_CLIENTS,
-        .body_bytes_max = 64 * KIB,
-        .headers = headers,
-        .admit = admit,
-        .serve = serve,
-        .tls = w->tls,
-        .refuse_tls = refuse_tls,
-        .context = w,
-    };
-    if (showing_restore(&w->showing, &r->data, e) != 0 ||
-        http_listen(&w->listener, &options, e) != 0) {
-        return error_prefix(e, "--http: ");
+    int rc = open_gate(w, r, e);
+    if (rc != 0) {
+        return rc;
     }
     w->runner = w->states.runner = w->script.runner = r;
     w->changes = (struct command_route){.runner = r, .command = ROUTE_CHANGES};
@@ -289,7 +237,9 @@ int web_start(struct web *w, struct runner *r, struct error *e)
     r->notes.series = &w->showing.series;
     showing_start(&w->showing, &r->now->job);
     event_stream_start(&w->event_stream, r, &w->showing.charts);
-    invite(w);
+    if (!r->options.is_supervised) {
+        gate_invite(&w->gate, r->data.path);
+    }
     return 0;
 }
 
@@ -308,28 +258,29 @@ static void save_shown(struct web *w)
 
 void web_stop(struct web *w)
 {
-    if (w != NULL && w->listener != NULL) {
+    if (w == NULL) {
+        return;
+    }
+    bool has_started = w->runner != NULL;
+    if (has_started) {
         event_stream_stop(&w->event_stream);
-        http_listener_stop(w->listener);
+    }
+    gate_stop(&w->gate);
+    if (has_started) {
         w->states.is_stopped = true;
         w->script.call = NULL;
         command_route_stop(&w->changes);
         command_route_stop(&w->diff);
         save_shown(w);
     }
-    if (w != NULL) {
-        tls_server_close(w->tls);
-        w->tls = NULL;
-    }
 }
 
 void web_destroy(struct web *w)
 {
     if (w != NULL) {
-        http_listener_destroy(w->listener);
+        gate_deinit(&w->gate);
         showing_deinit(&w->showing);
         buffer_deinit(&w->script.json);
-        memory_free(w->token);
         memory_free(w);
     }
 }

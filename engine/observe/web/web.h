@@ -7,25 +7,25 @@
  */
 #pragma once
 
-#include "pipeline/client/tls/tls_context.h"
+#include "observe/web/gate.h"
 #include "runtime/run/runner.h"
 
 struct showing;
 struct web;
 
-/** The texts are borrowed until web_stop. */
-struct web_options {
-    const char *address;
-    uint32_t port;
-    const char *hosts;    /**< of --http-host, with commas between them; or NULL */
-    const char *page;     /**< HTML, in which each @NONCE@ is replaced */
-    struct tls_files tls; /**< without a certificate: plain text */
-    bool shows_token;     /**< a person reads the log at a terminal */
-};
+#define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
+
+/** A path that only the process of a folder can ask for. It answers in msgpack: {brief = what the
+ *  list of jobs shows, metrics = the text of /metrics if the query has `metrics`}. */
+#define WEB_SUMMARY "/summary"
+
+/** Return what a job's path asks of a request. */
+struct gate_rule web_find_rule(const char *path);
 
 /** @return 0; MILL_EINVAL if other machines could reach the job and the user gave no token */
 int web_create(struct web **web, const struct web_options *options, struct error *e);
-/** Listen on the runner's loop. */
+/** Listen on the runner's loop. A job of a folder listens on the socket that it has inherited
+ *  (observe/web/job_link.h). */
 int web_start(struct web *w, struct runner *r, struct error *e);
 void web_stop(struct web *w);
 void web_destroy(struct web *w);

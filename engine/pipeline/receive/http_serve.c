@@ -66,9 +66,9 @@ struct http_call {
     const char *header[2];         /**< name and value */
     struct MHD_Response *response; /**< until the library takes it */
 
-    struct buffer written; /**< to a stream */
-    size_t sent;           /**< bytes of `written` that the library has taken */
-    void (*on_end)(void *owner);
+    struct buffer written;       /**< to a stream */
+    size_t sent;                 /**< bytes of `written` that the library has taken */
+    void (*on_end)(void *owner); /**< NULL after http_stream_end */
     void *owner;
 };
 
@@ -227,7 +227,7 @@ static ssize_t on_stream_room(void *context, uint64_t position, char *room, size
     struct http_call *call = context;
     (void)position;
     size_t left = call->written.size - call->sent;
-    if (left == 0 && call->listener->is_stopped) {
+    if (left == 0 && (call->listener->is_stopped || call->on_end == NULL)) {
         return MHD_CONTENT_READER_END_OF_STREAM;
     }
     if (left == 0) {
@@ -263,6 +263,12 @@ void http_stream_write(struct http_call *call, struct slice bytes)
     call->sent = 0;
     int rc = buffer_append(&call->written, bytes.data, bytes.size);
     check(rc == 0);
+    resume(call);
+}
+
+void http_stream_end(struct http_call *call)
+{
+    call->on_end = NULL;
     resume(call);
 }
 
@@ -565,7 +571,11 @@ int http_listen(struct http_listener **listener, const struct http_listen_option
 {
     *listener = NULL;
     int rc = library_load(&library, e);
-    int fd = rc != 0 ? rc : open_socket(options->host, options->port, e);
+    if (rc != 0) {
+        file_close(options->socket != 0 ? options->socket : -1);
+        return rc;
+    }
+    int fd = options->socket != 0 ? options->socket : open_socket(options->host, options->port, e);
     if (fd < 0) {
         return fd;
     }

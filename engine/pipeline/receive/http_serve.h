@@ -29,6 +29,7 @@ struct http_listen_options {
     uv_loop_t *loop;
     const char *host;      /**< an IPv4 or IPv6 address, without brackets */
     uint32_t port;         /**< 0: the system chooses */
+    int socket;            /**< not 0: listens already, and replaces the address. It is taken */
     uint32_t clients_max;  /**< further clients wait until a connection is closed */
     size_t body_bytes_max; /**< a larger body is answered with 413 */
     const char *const
@@ -86,3 +87,5 @@ void http_stream_begin(struct http_call *call, const char *type, void (*on_end)(
 bool http_stream_is_idle(const struct http_call *call);
 /** The stream must be idle: so a slow client costs the memory of one write. */
 void http_stream_write(struct http_call *call, struct slice bytes);
+/** End a stream after what was written. The call is no longer valid, and on_end is not called. */
+void http_stream_end(struct http_call *call);

@@ -1,6 +1,7 @@
 --- `tidemill run FOLDER` runs each script of a folder in a process of its own. The engine starts
 --- them (engine/command/folder.h); this gives them the options that the command line has.
 local engine = require "tidemill.engine"
+local http = require "tidemill.tools.http"
 
 local M = {}
 
@@ -10,6 +11,7 @@ local SINGLE = { "jit", "log_level", "log_format" }
 local KNOWN = {
    command = true, run = true, script = true, quiet = true, clock = true, watch = true,
    shows_status = true, words = true, rebuild = true,
+   http = true, http_host = true, http_certificate = true, http_key = true, http_ca = true,
 }
 for _, name in ipairs(REPEATED) do KNOWN[name] = true end
 for _, name in ipairs(SINGLE) do KNOWN[name] = true end
@@ -37,6 +39,8 @@ local function arguments_of(options)
    end
    if options.quiet then list[#list + 1] = "--quiet" end
    if options.rebuild then list[#list + 1] = "--rebuild" end
+   -- The process inherits a socket, which takes the place of this address.
+   if options.http then list[#list + 1] = "--http=0" end
    return list
 end
 
@@ -49,9 +53,13 @@ function M.main(options)
       return 2, ("%s is for one job, and %s is a folder: name the script"):format(flag(unknown),
          options.script)
    end
+   local contradiction = http.contradiction(options)
+   if contradiction then return 2, contradiction end
+   local settings = options.http and http.settings(options)
+   if settings then settings.shows_token = options.shows_status end
    -- "-jobs" would be an option, and "jobs//a.lua" looks strange in messages.
    local folder = options.script:gsub("^%-", "./-"):gsub("(.)/+$", "%1")
-   return engine.run_folder(folder, arguments_of(options))
+   return engine.run_folder(folder, arguments_of(options), settings)
 end
 
 return M

@@ -85,7 +85,7 @@ static int run(struct world *w)
     char program[] = "cp";
     char *option = text_format("--target-directory=%s", w->copies);
     char *arguments[] = {program, option, NULL};
-    int rc = folder_run(w->jobs, arguments, &w->e);
+    int rc = folder_run(w->jobs, arguments, NULL, &w->e);
     memory_free(option);
     return rc;
 }

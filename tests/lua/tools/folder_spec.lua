@@ -25,6 +25,16 @@ describe("run FOLDER", function()
       }, engine.folder)
    end)
 
+   it("serves all scripts at one address, which no script gets", function()
+      package.loaded["tidemill.page"] = "the page"
+      assert.same({ 0, "", "" }, { run("--http", "8080", "--http-host", "mill", "jobs") })
+      assert.same({ 8080, "mill" }, { engine.folder.http.port, engine.folder.http.hosts })
+      assert.same({ "--jit=on", "--log-level=info", "--log-format=text", "--http=0" },
+         engine.folder.arguments)
+      assert.same({ 2, "", "tidemill: --http-key needs --http-certificate\n" },
+         { run("--http", "8080", "--http-key", "k.pem", "jobs") })
+   end)
+
    it("takes a folder whose name looks like an option", function()
       run("--", "-jobs/")
       assert.equal("./-jobs", engine.folder.path)
