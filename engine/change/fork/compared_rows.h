@@ -11,7 +11,7 @@
  */
 #pragma once
 
-#include "change/fork/difference.h"
+#include "pipeline/output/difference.h"
 #include "change/fork/fork.h"
 #include "change/fork/state_difference.h"
 #include "pipeline/output/row_view.h"

@@ -15,7 +15,7 @@
 
 #include "base/text.h"
 #include "change/fork/compared_rows.h"
-#include "change/fork/difference.h"
+#include "pipeline/output/difference.h"
 #include "change/fork/fork.h"
 #include "change/fork/span.h"
 #include "change/fork/state_difference.h"

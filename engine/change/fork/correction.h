@@ -14,7 +14,7 @@
  */
 #pragma once
 
-#include "change/fork/difference.h"
+#include "pipeline/output/difference.h"
 #include "pipeline/output/row_view.h"
 
 /** Takes bytes in the order in which they are made. */

@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "change/fork/difference.h"
+#include "pipeline/output/difference.h"
 #include "change/fork/fork.h"
 #include "pipeline/flow/identity.h"
 

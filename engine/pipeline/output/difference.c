@@ -1,4 +1,4 @@
-#include "change/fork/difference.h"
+#include "pipeline/output/difference.h"
 
 #include <stdlib.h>
 

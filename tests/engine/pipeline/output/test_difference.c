@@ -5,7 +5,7 @@
 
 #include "base/memory.h"
 #include "base/text.h"
-#include "change/fork/difference.h"
+#include "pipeline/output/difference.h"
 #include "testing.h"
 
 enum { VALUES = 30, PLAIN = 0, KEYED = 1 };
