@@ -93,7 +93,9 @@
     X(swap_before_decision)                                                                        \
     X(swap_before_end)                                                                             \
     X(swap_between_stores)                                                                         \
-    X(swap_going_back)
+    X(swap_going_back)                                                                             \
+    X(sync_after_commit)                                                                           \
+    X(sync_after_delete)
 
 #define FAILPOINT_AS_ENUM(name) FAILPOINT_##name,
 enum failpoint { FAILPOINTS(FAILPOINT_AS_ENUM) FAILPOINT_COUNT };

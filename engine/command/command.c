@@ -6,6 +6,7 @@
 #include "change/reload/auto_reload.h"
 #include "change/reload/review.h"
 #include "change/reload/withdrawal.h"
+#include "change/sync/sync_run.h"
 #include "command/attach.h"
 #include "command/backups.h"
 #include "command/cluster_instance.h"
@@ -50,6 +51,7 @@ struct command_run {
     struct review review;
     struct stepped_reload stepped;
     struct auto_reload *reload; /* NULL: the script is not watched */
+    struct runner_sync *sync;   /* or NULL */
     struct web *web;            /* NULL: without --http */
     bool is_tested;             /* the script's own tests run before a reload */
     bool is_export;             /* of the prompt: it does not wait for space on a full disk */
@@ -70,6 +72,7 @@ static void end(struct launch *l)
         auto_reload_destroy(l->run->reload);
         web_destroy(l->run->web);
         whole_job_deinit(&l->run->whole);
+        sync_run_destroy(l->run->sync);
         buffer_deinit(&l->run->review.plan);
         memory_free(l->run);
         l->run = NULL;
@@ -263,6 +266,7 @@ static int launch_run(lua_State *L)
     struct error e = {0};
     read_options(L, l, &options);
     struct command_run *run = begin(l, &options);
+    options.sync = run->sync = sync_run_create(NULL);
     run->is_tested = values_flag(L, 2, "test");
     run->review.is_asked = values_flag(L, 2, "rebuild");
     run->review.keeps = values_flag(L, 2, "keeps");
@@ -307,8 +311,8 @@ static int launch_run(lua_State *L)
     return 4;
 }
 
-/* The outcome of a run that only retries dead letters. */
-struct retry_outcome {
+/* The outcome of a run that only retries dead letters, or only syncs. */
+struct only_outcome {
     lua_State *L;
     struct buffer answer;
     struct error error;
@@ -316,7 +320,7 @@ struct retry_outcome {
 
 static void tell_progress(void *context, const char *text)
 {
-    lua_State *L = ((struct retry_outcome *)context)->L;
+    lua_State *L = ((struct only_outcome *)context)->L;
     lua_pushvalue(L, 3);
     lua_pushstring(L, text);
     if (lua_pcall(L, 1, 0, 0) != 0) {
@@ -326,21 +330,44 @@ static void tell_progress(void *context, const char *text)
 
 static void keep_outcome(void *context, const struct buffer *answer, const struct error *e)
 {
-    struct retry_outcome *outcome = context;
+    struct only_outcome *outcome = context;
     (void)!buffer_append(&outcome->answer, answer->data, answer->size);
     if (e != NULL) {
         outcome->error = *e;
     }
 }
 
-/* (options, on_progress) -> the answer of epoch/retry/retry_run.h; or nil, message, exit code,
- * whether the script was refused because it is withdrawn */
+/* Ends the run. -> its answer; or nil, message, exit code, whether the script was refused because
+ * it is withdrawn */
+static int push_outcome(struct launch *l, struct only_outcome *only, int rc, struct error *e)
+{
+    lua_State *L = only->L;
+    const struct runner *r = &l->run->runner;
+    bool is_withdrawn = r->now != NULL && r->now->job.changes.is_withdrawn;
+    end(l);
+    if (rc == 0 && only->error.code != 0) {
+        *e = only->error;
+        rc = e->code;
+    }
+    if (rc == 0 && values_push_msgpack(L, buffer_slice(&only->answer), NULL) != 0) {
+        rc = error_set(e, MILL_ELIMIT, "the answer is too large");
+    }
+    buffer_deinit(&only->answer);
+    if (rc == 0) {
+        return 1;
+    }
+    (void)outcome_push_failure(L, rc, e);
+    lua_pushboolean(L, is_withdrawn);
+    return 4;
+}
+
+/* (options, on_progress) -> the answer of epoch/retry/retry_run.h, as push_outcome gives it */
 static int launch_retry(lua_State *L)
 {
     struct launch *l = launch_check(L, 1);
     struct runner_options options;
     struct error e = {0};
-    struct retry_outcome only = {.L = L, .answer = {.max = LIMIT_CONTROL_ANSWER_BYTES}};
+    struct only_outcome only = {.L = L, .answer = {.max = LIMIT_CONTROL_ANSWER_BYTES}};
     struct retry_client client = {.is_check = values_flag(L, 2, "check"),
                                   .context = &only,
                                   .progress = tell_progress,
@@ -353,22 +380,31 @@ static int launch_retry(lua_State *L)
     int rc = retry_run_check_alone(&l->graph, &e);
     rc = rc == 0 ? runner_open(&run->runner, &options, &e) : rc;
     rc = rc == 0 ? runner_run(&run->runner, &e) : rc;
-    bool is_withdrawn = run->runner.now != NULL && run->runner.now->job.changes.is_withdrawn;
-    end(l);
-    if (rc == 0 && only.error.code != 0) {
-        e = only.error;
-        rc = e.code;
-    }
-    if (rc == 0 && values_push_msgpack(L, buffer_slice(&only.answer), NULL) != 0) {
-        rc = error_set(&e, MILL_ELIMIT, "the answer is too large");
-    }
-    buffer_deinit(&only.answer);
-    if (rc == 0) {
-        return 1;
-    }
-    (void)outcome_push_failure(L, rc, &e);
-    lua_pushboolean(L, is_withdrawn);
-    return 4;
+    return push_outcome(l, &only, rc, &e);
+}
+
+/* (options, on_progress) -> the answer of change/sync/sync_run.h, as push_outcome gives it */
+static int launch_sync(lua_State *L)
+{
+    struct launch *l = launch_check(L, 1);
+    struct runner_options options;
+    struct error e = {0};
+    struct only_outcome only = {.L = L, .answer = {.max = LIMIT_CONTROL_ANSWER_BYTES}};
+    read_options(L, l, &options);
+    options.methods = NULL;
+    options.on_epoch = NULL;
+    struct command_run *run = begin(l, &options);
+    options.sync = run->sync = sync_run_create(&(struct sync_client){
+        .wish = {values_flag(L, 2, "check"), values_flag(L, 2, "delete")},
+        .output = values_text(L, 2, "output"),
+        .context = &only,
+        .progress = tell_progress,
+        .ended = keep_outcome,
+    });
+    int rc = runner_open(&run->runner, &options, &e);
+    rc = rc == 0 ? runner_run(&run->runner, &e) : rc;
+    sync_run_conclude(run->sync);
+    return push_outcome(l, &only, rc, &e);
 }
 
 /* --- epoch by epoch --- */
@@ -588,6 +624,7 @@ static void add_methods(lua_State *L)
     static const luaL_Reg methods[] = {
         {"run", launch_run},
         {"retry", launch_retry},
+        {"sync", launch_sync},
         {"open", launch_open},
         {"step", launch_step},
         {"restart", launch_restart},

@@ -9,7 +9,7 @@ M.LAYERS = {
    "job/start", "job/past", "job/epoch",
    "cluster",
    "runtime/control", "runtime/backup", "runtime/run",
-   "change/reload", "change/fork",
+   "change/reload", "change/fork", "change/sync",
    "observe/inspect", "observe/web",
    "command",
 }

@@ -11,9 +11,9 @@
  */
 #pragma once
 
-#include "pipeline/output/difference.h"
 #include "change/fork/fork.h"
 #include "change/fork/state_difference.h"
+#include "pipeline/output/difference.h"
 #include "pipeline/output/row_view.h"
 
 /**

@@ -15,10 +15,10 @@
 
 #include "base/text.h"
 #include "change/fork/compared_rows.h"
-#include "pipeline/output/difference.h"
 #include "change/fork/fork.h"
 #include "change/fork/span.h"
 #include "change/fork/state_difference.h"
+#include "pipeline/output/difference.h"
 
 struct comparison_progress {
     enum { COMPARING_EARLIER, COMPARING_ROWS, COMPARING_STATES } step;

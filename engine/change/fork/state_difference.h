@@ -7,9 +7,9 @@
  */
 #pragma once
 
-#include "pipeline/output/difference.h"
 #include "change/fork/fork.h"
 #include "pipeline/flow/identity.h"
+#include "pipeline/output/difference.h"
 
 enum compared_presence {
     COMPARED_BOTH,

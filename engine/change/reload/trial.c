@@ -317,7 +317,7 @@ int trial_run_without_input(struct trials *all, const struct job_options *option
     const struct job_queue nothing[LIMIT_SOURCES_MAX] = {{0}};
     struct trial t = {.data = *data, .has_no_input = true, .closes_windows = closes_windows};
     struct job_options own = *options;
-    own.mode = modes[MODE_PREVIEW];
+    own.mode = modes[options->mode.keeps_framing ? MODE_CURRENT_ROWS : MODE_PREVIEW];
     own.mode.clock = MODE_CLOCK_VIRTUAL; /* the time since the last batch must expire nothing */
     t.data.store = store_create_view(data->store);
     t.data.in_memory = true;
@@ -332,10 +332,10 @@ int trial_run_without_input(struct trials *all, const struct job_options *option
                        "the batch was not finished: the disk is full, or a server that the script "
                        "asks is down");
     }
+    inspector->failed = t.run.driver.commit.totals.errors;
     if (rc == 0) {
         inspector->inspect(inspector->context, &t.run.driver);
     }
-    inspector->failed = t.run.driver.commit.totals.errors;
     script_run_close(&t.run);
     store_close(t.data.store);
     return rc;

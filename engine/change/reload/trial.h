@@ -43,7 +43,7 @@ int trial_run_empty(struct trials *all, const struct job_options *options,
 
 /**
  * Run one epoch without records on the state of `data`. New readers of changing rows get all
- * current rows in it.
+ * current rows in it. The mode is MODE_PREVIEW, unless the options have MODE_CURRENT_ROWS.
  * @param closes_windows  the input ends, so each open window gives its result. Otherwise event
  *                        time and the clock stand still
  * @return 0, or why the script has failed; MILL_ESTOPPED

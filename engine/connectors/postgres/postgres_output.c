@@ -7,6 +7,7 @@
  */
 #include "connectors/postgres/postgres.h"
 #include "connectors/postgres/postgres_catalog.h"
+#include "connectors/postgres/postgres_read_back.h"
 #include "connectors/postgres/postgres_rows.h"
 #include "pipeline/output/row_view.h"
 #include "pipeline/output/sql/transaction.h"
@@ -195,6 +196,29 @@ static int write_row_batch(struct sql_output *o, struct row_batch *row_batch, st
     return rc == 0 && p.has_savepoint ? run_ours(&p, "ROLLBACK TO piece; RELEASE piece", e) : rc;
 }
 
+/* --- reading back --- */
+
+static int look_up(struct sql_output *o, struct read_back_rows *rows, struct error *e)
+{
+    return postgres_read_back_look_up(((struct postgres_output *)o)->client, rows, e);
+}
+
+static int list(struct sql_output *o, const char *query, struct read_back_rows *bound,
+                read_back_key_fn fn, void *context, struct error *e)
+{
+    return postgres_read_back_list(((struct postgres_output *)o)->client, query, bound, fn, context,
+                                   e);
+}
+
+static const struct read_back_ops read_back = {
+    .key = POSTGRES_KEY,
+    .removal = POSTGRES_REMOVAL,
+    .removal_bytes = 256 * KIB,
+    .bound = "(SELECT <s|%[($1::text[])[1]%]>)",
+    .look_up = look_up,
+    .list = list,
+};
+
 /* --- the kind --- */
 
 static const struct dialect dialect = {
@@ -203,6 +227,7 @@ static const struct dialect dialect = {
     .run = run,
     .write = write_row_batch,
     .begin = begin,
+    .read_back = &read_back,
     .describe = postgres_catalog_columns,
     .overriding = "OVERRIDING SYSTEM VALUE",
     .elements = "json_array_elements($1)",

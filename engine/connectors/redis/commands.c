@@ -18,14 +18,25 @@ static const struct redis_type {
     const char *name;
     const char *put[6];
     const char *remove[4]; /* empty: whole rows are appended */
+    const char *get;       /* it takes the words of `remove` */
     bool has_own_keys;     /* the_name begins with the setting `key` */
     bool has_scores;
 } types[] = {
-    {"hash", {"HSET", the_key, the_name, the_value}, {"HDEL", the_key, the_name}, false, false},
-    {"list", {"RPUSH", the_key, the_value}, {NULL}, false, false},
-    {"stream", {"XADD", the_key, "*", "row", the_value}, {NULL}, false, false},
-    {"string", {"SET", the_name, the_value}, {"DEL", the_name}, true, false},
-    {"zset", {"ZADD", the_key, the_value, the_name}, {"ZREM", the_key, the_name}, false, true},
+    {"hash",
+     {"HSET", the_key, the_name, the_value},
+     {"HDEL", the_key, the_name},
+     "HGET",
+     false,
+     false},
+    {"list", {"RPUSH", the_key, the_value}, {NULL}, NULL, false, false},
+    {"stream", {"XADD", the_key, "*", "row", the_value}, {NULL}, NULL, false, false},
+    {"string", {"SET", the_name, the_value}, {"DEL", the_name}, "GET", true, false},
+    {"zset",
+     {"ZADD", the_key, the_value, the_name},
+     {"ZREM", the_key, the_name},
+     "ZSCORE",
+     false,
+     true},
 };
 
 static const char *const put_expiring[] = {"SET", the_name, the_value, "PX", the_ttl, NULL};
@@ -176,6 +187,20 @@ struct redis_command commands_removal_of(const struct commands *c, struct slice 
     struct redis_command command;
     fill(c, &command, c->type->remove, name, name);
     return command;
+}
+
+struct commands_reading commands_reading_of(const struct commands *c,
+                                            const struct redis_command *command)
+{
+    const char *const *words = command->removes ? c->type->remove : c->type->put;
+    struct commands_reading reading = {.is_score = c->type->has_scores};
+    for (uint32_t i = 0; words[i] != NULL; i++) {
+        reading.name = words[i] == the_name ? command->words[i] : reading.name;
+        reading.value = words[i] == the_value ? command->words[i] : reading.value;
+    }
+    reading.get = commands_removal_of(c, reading.name);
+    reading.get.words[0] = slice_of(c->type->get);
+    return reading;
 }
 
 bool commands_append(const struct commands *c)

@@ -44,6 +44,15 @@ void commands_clear(struct commands *c);
 
 /** Returns the command that removes a field, a member or a string. It borrows the name. */
 struct redis_command commands_removal_of(const struct commands *c, struct slice name);
+/** How to read back what a command of a type with keys writes or removes. */
+struct commands_reading {
+    struct redis_command get;
+    struct slice name;
+    struct slice value; /**< empty for a removal */
+    bool is_score;      /**< Redis gives the value back in its own spelling */
+};
+struct commands_reading commands_reading_of(const struct commands *c,
+                                            const struct redis_command *command);
 /** Whether the type keeps whole rows one after the other, and not a value by key. */
 bool commands_append(const struct commands *c);
 /** @param row  of the format "rows"  @return NULL, or why Redis would refuse it */

@@ -71,13 +71,16 @@ static int code_of(const char *error)
 
 static bool hand_over(const struct redis *r, const redisReply *reply)
 {
+    bool is_page = reply->elements == 2 && reply->element[1]->type == REDIS_REPLY_ARRAY;
+    const redisReply *text = is_page ? reply->element[0] : reply;
+    const redisReply *list = is_page ? reply->element[1] : reply;
     OWNED struct slice *items =
-        reply->elements == 0 ? NULL : memory_zero(reply->elements, sizeof *items);
-    for (size_t i = 0; i < reply->elements; i++) {
-        items[i] = (struct slice){reply->element[i]->str, reply->element[i]->len};
+        list->elements == 0 ? NULL : memory_zero(list->elements, sizeof *items);
+    for (size_t i = 0; i < list->elements; i++) {
+        items[i] = (struct slice){list->element[i]->str, list->element[i]->len};
     }
     struct redis_reply taken = {
-        reply->type == REDIS_REPLY_ERROR, {reply->str, reply->len}, items, reply->elements};
+        reply->type == REDIS_REPLY_ERROR, {text->str, text->len}, items, list->elements};
     return r->on_reply(r->reply_context, &taken);
 }
 

@@ -35,7 +35,7 @@ typedef int (*redis_error_fn)(void *context, uint64_t number, struct error *e);
 void redis_catch_errors(struct redis *r, redis_error_fn fn, void *context);
 
 /** A reply, valid only during the call of the redis_reply_fn that gets it. Nil, a number and an
- *  empty list have neither text nor items. */
+ *  empty list have neither text nor items. The reply of a SCAN has its cursor as the text. */
 struct redis_reply {
     bool is_error;
     struct slice text;         /**< a NUL follows it */

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "connectors/redis/multi.h"
+#include "connectors/redis/redis_read_back.h"
 
 /* @param reply  out: "" if our user may not ask */
 static int inquire(struct redis_output *o, const char *const *words, const char **reply,
@@ -76,6 +77,26 @@ static int learn_word_max(struct redis_output *o, struct error *e)
     return rc;
 }
 
+/* A hash or a sorted set is gone when it is empty, or its ttl has passed. Strings are not counted,
+ * since that needs a scan of all keys. */
+static int check_key(struct redis_output *o, const struct mark *found, struct error *e)
+{
+    struct remote *r = &o->database.remote;
+    const struct settings *settings = &r->base.graph->settings;
+    const char *kind = settings_text(settings, "type");
+    const char *type = "";
+    if (r->sync.output == NULL || (kind != NULL && strcmp(kind, "string") == 0)) {
+        return 0;
+    }
+    int rc = inquire(o, WORDS("TYPE", settings_text(settings, "key")), &type, e);
+    bool is_missing = strcmp(type, "none") == 0;
+    if (rc == 0 && found->epoch == 0) {
+        return remote_note_made(r, is_missing, e);
+    }
+    bool expires = settings_count_or_zero(settings, "ttl") > 0;
+    return rc == 0 && is_missing && !expires ? remote_note_lost(r, found, SYNC_EMPTY, e) : rc;
+}
+
 static int connect_to(struct remote *r, struct mark *found, struct error *e)
 {
     struct redis_output *o = (struct redis_output *)r;
@@ -85,6 +106,7 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     rc = rc == 0 ? check_persistence(o, e) : rc;
     rc = rc == 0 ? check_memory(o, e) : rc;
     rc = rc == 0 ? learn_word_max(o, e) : rc;
+    rc = rc == 0 ? check_key(o, found, e) : rc;
     return database_connected(&o->database, found, rc);
 }
 
@@ -113,6 +135,7 @@ static const struct remote_ops server = {
     .read_mark = read_mark,
     .swap_mark = multi_swap_mark,
     .takes_many = true,
+    .reader = &redis_reader,
 };
 
 static const struct manifest_ops manifests = {

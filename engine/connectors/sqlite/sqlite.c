@@ -280,6 +280,19 @@ int sqlite_execute(struct sqlite *s, sqlite3_stmt *statement, struct error *e)
     return rc;
 }
 
+int sqlite_each_row(struct sqlite *s, sqlite3_stmt *query,
+                    int (*fn)(void *context, struct slice text, bool flag, struct error *e),
+                    void *context, struct error *e)
+{
+    int rc = 0;
+    s->since_us = clock_elapsed_us();
+    while (rc == 0 && (rc = next_row(s, query, e)) == 1) {
+        rc = fn(context, slice_of(text_of(query, 0)), lite.column_int64(query, 1) != 0, e);
+    }
+    lite.reset(query);
+    return rc;
+}
+
 bool sqlite_is_troubled(const struct sqlite *s)
 {
     return s->is_troubled;

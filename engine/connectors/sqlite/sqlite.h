@@ -44,6 +44,10 @@ void sqlite_bind(struct sqlite3_stmt *statement, int number, const struct mill_c
                  bool is_blob);
 /** Only in a transaction. After MILL_EREJECTED, that is still open. */
 int sqlite_execute(struct sqlite *s, struct sqlite3_stmt *statement, struct error *e);
+/** Run a query of a text and a flag, and pass on its rows until `fn` fails. */
+int sqlite_each_row(struct sqlite *s, struct sqlite3_stmt *query,
+                    int (*fn)(void *context, struct slice text, bool flag, struct error *e),
+                    void *context, struct error *e);
 /** An sqlite_execute has failed in a way that cannot be its row's fault, such as a damaged file, or
  *  has ended the transaction. */
 bool sqlite_is_troubled(const struct sqlite *s);

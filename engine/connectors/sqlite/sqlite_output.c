@@ -2,6 +2,7 @@
  * to_sqlite: one prepared statement runs for each row. If a row fails, SQLite undoes only that row.
  */
 #include "connectors/sqlite/sqlite.h"
+#include "connectors/sqlite/sqlite_read_back.h"
 #include "connectors/sqlite/sqlite_rows.h"
 #include "connectors/sqlite/sqlite_triggers.h"
 #include "pipeline/output/row_view.h"
@@ -80,6 +81,28 @@ static int write_row_batch(struct sql_output *o, struct row_batch *row_batch, st
     return rc;
 }
 
+/* --- reading back --- */
+
+static int look_up(struct sql_output *o, struct read_back_rows *rows, struct error *e)
+{
+    return sqlite_read_back_look_up(client_of(o), rows, e);
+}
+
+static int list(struct sql_output *o, const char *query, struct read_back_rows *bound,
+                read_back_key_fn fn, void *context, struct error *e)
+{
+    return sqlite_read_back_list(client_of(o), query, bound, fn, context, e);
+}
+
+static const struct read_back_ops read_back = {
+    .key = SQLITE_KEY,
+    .removal = "DELETE FROM %t AS t WHERE " SQLITE_KEY " IN (SELECT value FROM json_each($1))",
+    .removal_bytes = 8 * MIB, /* each statement reads the whole table */
+    .bound = "?1",
+    .look_up = look_up,
+    .list = list,
+};
+
 /* --- the kind --- */
 
 static const struct dialect dialect = {
@@ -88,6 +111,7 @@ static const struct dialect dialect = {
     .run = run,
     .write = write_row_batch,
     .begin = begin,
+    .read_back = &read_back,
     .describe = "SELECT name, type, CASE"
                 " WHEN type LIKE '%int%' THEN 'integer'"
                 " WHEN type LIKE '%char%' OR type LIKE '%text%' OR type LIKE '%clob%' THEN 'string'"

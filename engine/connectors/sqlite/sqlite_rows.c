@@ -94,8 +94,8 @@ static struct mill_cell apply_unit(struct column *column, struct mill_cell value
     return cell_bytes(MILL_STRING, buffer_slice(scratch));
 }
 
-static void bind_row(struct sqlite_rows *r, struct row_batch_row *row,
-                     const struct sqlite_shape *shape)
+void sqlite_rows_bind(struct sqlite_rows *r, struct row_batch_row *row,
+                      const struct sqlite_shape *shape)
 {
     int number = 0;
     for (uint32_t i = 0; i < r->row_batch->columns->count && row->refusal == NULL; i++) {
@@ -228,7 +228,7 @@ int sqlite_rows_write(struct sqlite_rows *r, struct row_batch_row *row, struct e
     if (rc != 0 || shape == NULL) {
         return rc;
     }
-    bind_row(r, row, shape);
+    sqlite_rows_bind(r, row, shape);
     if (row->refusal != NULL) {
         return 0;
     }

@@ -33,6 +33,10 @@ int sqlite_rows_open(struct sqlite_rows *r, struct sqlite *client, struct row_ba
                      struct error *e);
 void sqlite_rows_close(struct sqlite_rows *r);
 
+/** Give a shape's statements the values of a row, or refuse the row. It needs only `row_batch` and
+ *  `scratch` of r. */
+void sqlite_rows_bind(struct sqlite_rows *r, struct row_batch_row *row,
+                      const struct sqlite_shape *shape);
 /** Does nothing for a row with a refusal. One with a value that does not fit its column gets one.
  *  @return as sqlite_execute */
 int sqlite_rows_write(struct sqlite_rows *r, struct row_batch_row *row, struct error *e);

@@ -8,6 +8,7 @@
 #include "job/past/usage.h"
 #include "job/start/outputs.h"
 #include "pipeline/output/published_epoch.h"
+#include "pipeline/output/remote.h"
 #include "pipeline/state/meta.h"
 
 #define BYTES_MAX   (SIZE_MAX / 2)
@@ -67,18 +68,24 @@ static int add_epoch(const struct data_folder *data, const struct driver *d,
 
 /* --- the past --- */
 
+static void begin_note(struct data_folder *data, const struct driver *d,
+                       const struct epoch_record *record, struct past_batch *b)
+{
+    past_batch_init(b);
+    past_begin_note(data->past, b);
+    b->number = record->number;
+    b->time_ms = b->previous_ms = record->time_ms;
+    b->clock_ms = record->clock_ms;
+    b->is_virtual = d != NULL && job_has_manual_clock(d->job);
+    b->machine_ms = b->is_virtual ? record->time_ms : clock_read(&clock_machine).now_ms;
+}
+
 static void offer(struct data_folder *data, const struct driver *d, const struct state_edit *edit,
                   const struct epoch_record *record, struct slice summary)
 {
     OWNED_BUFFER section = {.max = BYTES_MAX};
     OWNED_PAST_BATCH b;
-    past_batch_init(&b);
-    past_begin_note(data->past, &b);
-    b.number = record->number;
-    b.time_ms = b.previous_ms = record->time_ms;
-    b.clock_ms = record->clock_ms;
-    b.is_virtual = d != NULL && job_has_manual_clock(d->job);
-    b.machine_ms = b.is_virtual ? record->time_ms : clock_read(&clock_machine).now_ms;
+    begin_note(data, d, record, &b);
     (void)!bytes_add_u64(&section, past_put_blob(data->past, &b, edit->text));
     (void)!bytes_add_string(&section, edit->operator_name.data, edit->operator_name.size);
     if (edit->recorded != NULL) {
@@ -128,15 +135,21 @@ static int write_batch(struct data_folder *data, struct driver *d,
     return rc;
 }
 
-static int commit_at(struct data_folder *data, struct driver *d, const struct state_edit *edit,
-                     struct epoch_last at, struct state_edit_result *result, struct error *e)
+static struct epoch_record next_record(const struct data_folder *data, struct epoch_last at)
 {
-    OWNED_BATCH *batch = store_batch_create();
     struct epoch_record record = data->last;
     record.number++;
     record.time_ms = at.time_ms;
     record.clock_ms = at.clock_ms;
     record.records = record.redo_checksum = record.redo_fragments = 0;
+    return record;
+}
+
+static int commit_at(struct data_folder *data, struct driver *d, const struct state_edit *edit,
+                     struct epoch_last at, struct state_edit_result *result, struct error *e)
+{
+    OWNED_BATCH *batch = store_batch_create();
+    struct epoch_record record = next_record(data, at);
     int rc = state_edit_build(edit, data->store, &record, batch, result, e);
     bool is_needless = result->set_count + result->deleted_count == 0 && !result->has_members;
     if (rc != 0 || (is_needless && edit->recorded == NULL)) {
@@ -157,6 +170,58 @@ int edit_batch_commit(struct data_folder *data, struct driver *d, const struct s
     struct epoch_last stored = {.time_ms = data->last.time_ms, .clock_ms = data->last.clock_ms};
     int rc = edit_batch_check_alone(data->store, e);
     return rc == 0 ? commit_at(data, d, edit, d != NULL ? d->last : stored, result, e) : rc;
+}
+
+/* --- the rows of a sync --- */
+
+/* Until a run's first epoch, the stored clock may lack a jump that the driver has seen. */
+static struct epoch_last last_of(const struct driver *d)
+{
+    const struct epoch_record *stored = &d->job->data->last;
+    return d->epochs_run > 0
+               ? d->last
+               : (struct epoch_last){.time_ms = stored->time_ms, .clock_ms = stored->clock_ms};
+}
+
+struct output_epoch edit_batch_next(const struct driver *d)
+{
+    struct epoch_record record = next_record(d->job->data, last_of(d));
+    return (struct output_epoch){.number = record.number,
+                                 .time_ms = record.time_ms,
+                                 .clock_ms = record.clock_ms,
+                                 .is_time_used = true};
+}
+
+int edit_batch_commit_rows(struct driver *d, struct output *o, struct slice manifest,
+                           struct error *e)
+{
+    check(driver_is_between_epochs(d) && d->ahead.state == AHEAD_NONE);
+    struct data_folder *data = d->job->data;
+    struct publisher *publisher = &d->job->publisher;
+    struct remote *remote = (struct remote *)o;
+    struct epoch_record record = next_record(data, last_of(d));
+    struct store_key key = store_key_outbox(record.number, o->number);
+    OWNED_BATCH *batch = store_batch_create();
+    store_batch_put(batch, STORE_OUTBOX, store_key_slice(&key), manifest);
+    int rc = add_epoch(data, d, &record, batch, e);
+    rc = rc == 0 ? check_room(data, batch, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    if (data->past != NULL) {
+        OWNED_PAST_BATCH b;
+        begin_note(data, d, &record, &b);
+        past_offer(data->past, &b, 0);
+    }
+    remote->preparing = remote->has_marks ? record.number : 0;
+    publisher_commit_into(publisher, batch);
+    rc = write_batch(data, d, &record, batch, e);
+    if (rc == 0) {
+        publisher_committed(publisher);
+        publisher_add(publisher, manifest, true);
+    }
+    remote->preparing = 0;
+    return rc;
 }
 
 int edit_batch_repeat(struct data_folder *data, struct driver *d, const struct past_batch *b,

@@ -35,6 +35,17 @@ int edit_batch_commit(struct data_folder *data, struct driver *d, const struct s
 int edit_batch_repeat(struct data_folder *data, struct driver *d, const struct past_batch *b,
                       const char *blobs, struct state_edit_result *result, struct error *e);
 
+/** Returns the batch that edit_batch_commit_rows would commit now. */
+struct output_epoch edit_batch_next(const struct driver *d);
+/**
+ * Commit a batch that runs nothing, and only has one manifest of a remote output. A fork passes it.
+ * @param d  as for edit_batch_commit, but not NULL
+ * @param manifest  of the next number
+ * @return 0; MILL_ENOSPC, MILL_ESYNC
+ */
+int edit_batch_commit_rows(struct driver *d, struct output *o, struct slice manifest,
+                           struct error *e);
+
 /** @return 0; MILL_EREFUSED: the store belongs to an instance of a cluster */
 int edit_batch_check_alone(struct store *store, struct error *e);
 /** Set the error that refuses an edit in a cluster. @return MILL_EREFUSED */

@@ -16,6 +16,7 @@
 #include "pipeline/output/give_up.h"
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote.h"
+#include "pipeline/output/sync/sync_notes.h"
 #include "pipeline/source/received/receiver_source.h"
 #include "pipeline/source/source_overrides.h"
 
@@ -302,6 +303,14 @@ static int give_up_open_files(struct job *job, struct give_up *g, struct error *
     return rc;
 }
 
+static int note_skipped(void *context, const struct manifest *m, struct error *e)
+{
+    struct job *job = context;
+    OWNED char *target = memory_copy(m->folder.data, m->folder.size);
+    bool is_skipped = remotes_find_kind(m) != NULL && is_given_up(job, m);
+    return is_skipped ? sync_notes_add_skipped(&job->env, target, e) : 0;
+}
+
 static int override_rows(struct job *job, struct error *e)
 {
     const struct overrides *list = job->options.overrides;
@@ -314,7 +323,8 @@ static int override_rows(struct job *job, struct error *e)
         return rc;
     }
     give_up_begin(&g, &job->env);
-    rc = give_up_manifests(&g, is_given_up, job, e);
+    rc = manifest_each(job->data->store, 0, note_skipped, job, e);
+    rc = rc == 0 ? give_up_manifests(&g, is_given_up, job, e) : rc;
     rc = rc == 0 ? give_up_open_files(job, &g, e) : rc;
     rc = rc == 0 ? give_up_commit(&g, e) : rc;
     give_up_end(&g);

@@ -11,6 +11,7 @@
 #include "base/machine/environment.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/tree.h"
 #include "job/start/lock_file.h"
 #include "pipeline/state/delta.h"
 #include "pipeline/state/keys.h"
@@ -184,10 +185,13 @@ int data_folder_empty(struct data_folder *d, const char *folder, struct error *e
 /* A symbolic link may lead to a folder that others use too. */
 static int empty_spill(struct data_folder *d, struct error *e)
 {
-    if (!file_is_symlink(d->spill)) {
-        return data_folder_empty(d, d->spill, e);
-    }
     int rc = 0;
+    FOR_EACH_FILE (file, &d->disk, d->spill, &rc, e) { /* a sync's scratch store is a folder */
+        rc = text_starts_with(file.name, "sync-keys-") ? tree_remove(file.path, e) : 0;
+    }
+    if (!file_is_symlink(d->spill)) {
+        return rc == 0 || rc == MILL_ENOENT ? data_folder_empty(d, d->spill, e) : rc;
+    }
     FOR_EACH_FILE (file, &d->disk, d->spill, &rc, e) {
         const char *dash = strchr(file.name, '-');
         bool is_ours = dash != NULL && strlen(dash + 1) == SPILL_ID_DIGITS &&

@@ -35,7 +35,7 @@ struct host_options job_host_options(const struct job *job)
         .recent = job->options.recent,
         .spill_folder = job->data->spill,
         .jit_off = job->options.jit_off,
-        .capture = job_captures(job),
+        .capture = job_captures(job) && !job->options.mode.keeps_framing,
         .is_quiet = job->options.mode.voice == MODE_SAYS_NOTHING,
         .trace = job->options.trace,
     };

@@ -251,6 +251,19 @@ static void warn_of_repeats(struct job *job)
     }
 }
 
+/* A mark tells whether its target has got rows since the backup. Any other target may have. */
+static int note_restored(struct job *job, struct error *e)
+{
+    int rc = 0;
+    for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
+        struct remote *r = (struct remote *)job->outputs[i];
+        if (job->outputs[i]->ops->remote != NULL && !r->has_marks) {
+            rc = sync_notes_add(&r->sync, SYNC_RESTORED, e);
+        }
+    }
+    return rc;
+}
+
 /* At the first start on a backup that is not refused: warn of repeated rows, and remove
  * waiting/. */
 static int take_up_backup(struct job *job, struct error *e)
@@ -260,7 +273,8 @@ static int take_up_backup(struct job *job, struct error *e)
     int rc = disk_stat(&job->data->disk, waiting, &entry, e);
     if (rc == 0 && entry.exists) {
         warn_of_repeats(job);
-        rc = tree_remove(waiting, e);
+        rc = note_restored(job, e);
+        rc = rc == 0 ? tree_remove(waiting, e) : rc;
     }
     return rc;
 }

@@ -8,22 +8,23 @@
 
 /* clang-format off */
 const struct mode modes[MODE_COUNT] = {
-    /*                  clock    input     outputs    syncs    says     bounded  lookups  held */
-    ROW(LIVE,           MACHINE, SOURCES,  PUBLISHED, CHANGES, ALL,     false,   false,   false),
-    ROW(ONCE,           MACHINE, SOURCES,  PUBLISHED, ALL,     ALL,     true,    false,   false),
-    ROW(TEST,           VIRTUAL, GIVEN,    CAPTURED,  ALL,     DOUBTS,  true,    true,    false),
-    ROW(LIVE_TEST,      VIRTUAL, GIVEN,    CAPTURED,  ALL,     DOUBTS,  false,   true,    false),
-    ROW(REHEARSAL,      VIRTUAL, GIVEN,    CAPTURED,  ALL,     ALL,     true,    true,    false),
-    ROW(FILE_REHEARSAL, VIRTUAL, SOURCES,  CAPTURED,  ALL,     ALL,     true,    true,    false),
-    ROW(SAMPLE,         VIRTUAL, SOURCES,  CAPTURED,  ALL,     DOUBTS,  true,    true,    false),
-    ROW(PROFILE,        MACHINE, SOURCES,  CAPTURED,  ALL,     DOUBTS,  true,    false,   false),
-    ROW(TRIAL,          MACHINE, GIVEN,    CAPTURED,  ALL,     NOTHING, true,    true,    true),
-    ROW(PREVIEW,        MACHINE, GIVEN,    CAPTURED,  ALL,     NOTHING, true,    true,    false),
-    ROW(FORK,           MACHINE, RECORDED, FRAMED,    NOTHING, ALL,     false,   false,   false),
+    /*                  clock    input     outputs    syncs    says     ends   looks  held   frames */
+    ROW(LIVE,           MACHINE, SOURCES,  PUBLISHED, CHANGES, ALL,     false, false, false, false),
+    ROW(ONCE,           MACHINE, SOURCES,  PUBLISHED, ALL,     ALL,     true,  false, false, false),
+    ROW(TEST,           VIRTUAL, GIVEN,    CAPTURED,  ALL,     DOUBTS,  true,  true,  false, false),
+    ROW(LIVE_TEST,      VIRTUAL, GIVEN,    CAPTURED,  ALL,     DOUBTS,  false, true,  false, false),
+    ROW(REHEARSAL,      VIRTUAL, GIVEN,    CAPTURED,  ALL,     ALL,     true,  true,  false, false),
+    ROW(FILE_REHEARSAL, VIRTUAL, SOURCES,  CAPTURED,  ALL,     ALL,     true,  true,  false, false),
+    ROW(SAMPLE,         VIRTUAL, SOURCES,  CAPTURED,  ALL,     DOUBTS,  true,  true,  false, false),
+    ROW(PROFILE,        MACHINE, SOURCES,  CAPTURED,  ALL,     DOUBTS,  true,  false, false, false),
+    ROW(TRIAL,          MACHINE, GIVEN,    CAPTURED,  ALL,     NOTHING, true,  true,  true,  false),
+    ROW(PREVIEW,        MACHINE, GIVEN,    CAPTURED,  ALL,     NOTHING, true,  true,  false, false),
+    ROW(CURRENT_ROWS,   VIRTUAL, GIVEN,    CAPTURED,  ALL,     NOTHING, true,  true,  false, true),
+    ROW(FORK,           MACHINE, RECORDED, FRAMED,    NOTHING, ALL,     false, false, false, false),
 };
 /* clang-format on */
 
-const char *const mode_names[] = {"live",      "once",           "test",   "live_test",
-                                  "rehearsal", "file_rehearsal", "sample", "profile",
-                                  "trial",     "preview",        "fork",   NULL};
+const char *const mode_names[] = {"live",           "once",   "test",    "live_test", "rehearsal",
+                                  "file_rehearsal", "sample", "profile", "trial",     "preview",
+                                  "current_rows",   "fork",   NULL};
 const char *const mode_clock_names[] = {"machine", "virtual", "manual", NULL};

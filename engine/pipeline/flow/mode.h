@@ -21,6 +21,7 @@ enum mode_name {
     MODE_PROFILE,        /**< `tidemill profile --once` */
     MODE_TRIAL,          /**< judges a script before a reload (change/reload/trial.h) */
     MODE_PREVIEW,        /**< a trial whose rows or states are looked at */
+    MODE_CURRENT_ROWS,   /**< a trial whose rows a sync sends to their output */
     MODE_FORK,           /**< runs recorded batches again (job/epoch/recorded.h) */
     MODE_COUNT
 };
@@ -64,6 +65,7 @@ struct mode {
     bool is_bounded;    /**< it reads the input that there is, and then ends */
     bool tries_lookups; /**< stage_server_options.is_trial */
     bool tries_held;    /**< stage_task.tries_held */
+    bool keeps_framing; /**< captured rows are not text, but as their outputs take them */
 };
 
 extern const struct mode modes[MODE_COUNT];

@@ -83,6 +83,16 @@ static int add_text(struct buffer *into, const char *text)
     return text == NULL ? bytes_add_u32(into, 0) : bytes_add_string(into, text, strlen(text) + 1);
 }
 
+struct settings settings_with(const struct settings *s, struct setting more, struct arena *arena)
+{
+    struct setting *items = arena_alloc(arena, (s->count + 1) * sizeof *items);
+    for (uint32_t i = 0; i < s->count; i++) {
+        items[i] = s->items[i];
+    }
+    items[s->count] = more;
+    return (struct settings){items, s->count + 1};
+}
+
 int settings_encode(const struct settings *s, struct buffer *into)
 {
     int rc = s->count <= UINT16_MAX ? bytes_add_u16(into, (uint16_t)s->count) : MILL_ELIMIT;

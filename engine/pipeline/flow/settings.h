@@ -42,6 +42,9 @@ bool settings_are_equal(const struct settings *a, const struct settings *b);
 /** A copy that lives as long as the arena. */
 struct settings settings_copy(const struct settings *s, struct arena *arena);
 
+/** The settings and one more. The list lives as long as the arena; its texts are borrowed. */
+struct settings settings_with(const struct settings *s, struct setting more, struct arena *arena);
+
 /** Appends the settings in their stored form. @return 0, MILL_ELIMIT */
 int settings_encode(const struct settings *s, struct buffer *into);
 /** @param s  out: lives as long as the arena. @return false: the bytes are damaged */

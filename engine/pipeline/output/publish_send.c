@@ -9,6 +9,7 @@
 #include "pipeline/output/publish_internal.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/output/round.h"
+#include "pipeline/output/sync/sync_send.h"
 
 /* --- sending --- */
 
@@ -113,7 +114,10 @@ static int publish_list(const struct publication *first, struct error *e)
         bool must_check = ops->find_file == NULL && (p->manifest->extent_count == 0 || p->is_old);
         rc = must_check ? manifest_rows_check(p->env->disk, p->manifest, p->path, e) : 0;
     }
-    return rc == 0 ? ops->publish(first, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    return sync_is_among(first) ? sync_publish(first, e) : ops->publish(first, e);
 }
 
 /* MILL_ENOENT would mean that the rows are missing, so a missing file is reported as MILL_EIO. */

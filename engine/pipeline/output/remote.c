@@ -79,6 +79,11 @@ int remote_open(struct output *o, struct error *e)
                          o->graph->label, r->settings.max);
     }
     int rc = read_notes(r, e);
+    sync_notes_open(&r->sync, o, r->address);
+    bool is_new = o->env->epoch > 0 && r->stored.address == 0 && r->stored.prepared == 0;
+    if (rc == 0 && is_new && !o->graph->has_current_rows) { /* else a new ledger sends all rows */
+        rc = sync_notes_add(&r->sync, SYNC_NEW, e);
+    }
     return rc == 0 ? row_counts_load(&r->counts, o->graph, o->env->store, e) : rc;
 }
 
@@ -210,6 +215,9 @@ static void report_replacement(const struct remote *r, enum override_kind overri
         log_warn("%s: %s keeps the rows that it got before --fresh, or from a cluster", g->label,
                  g->target);
     }
+    if (r->sync.output != NULL) { /* a sync follows, or a trouble that asks for one */
+        return;
+    }
     if (override == OVERRIDE_PUBLISH_AGAIN && g->has_current_rows && r->mark.epoch > epoch) {
         log_warn("%s: %s may stay wrong: the job does not know the rows that it wrote there after "
                  "batch %" PRIu64 ", so it cannot withdraw or correct them. To get the right rows, "
@@ -245,6 +253,41 @@ int remote_note_used(const struct remote *r, bool has_rows, struct error *e)
     return rc == 0 ? 0 : (e->code = MILL_EDOWN);
 }
 
+int remote_note_made(struct remote *r, bool is_made, struct error *e)
+{
+    r->has_made = is_made;
+    return sync_notes_put_made(&r->sync, is_made, e) == 0 ? 0 : (e->code = MILL_EDOWN);
+}
+
+/* An empty target may be right. Only a sync can tell, so it counts only where one runs by itself.
+ */
+int remote_note_lost(struct remote *r, const struct mark *found, enum sync_reason reason,
+                     struct error *e)
+{
+    bool counts = reason == SYNC_LOST || settings_flag(&r->base.graph->current, "syncs");
+    if (!counts || found->epoch == 0 || r->sync.is_sending) {
+        return 0;
+    }
+    return sync_notes_add(&r->sync, reason, e) == 0 ? 0 : (e->code = MILL_EDOWN);
+}
+
+/* Note why the target may not have the job's rows, once it has the job's mark. */
+static int note_other_rows(struct remote *r, struct error *e)
+{
+    static const unsigned reasons[] = {
+        [MARK_FOREIGN] = SYNC_FRESH, [MARK_AHEAD] = SYNC_RESTORED,  [MARK_DIVERGED] = SYNC_RESTORED,
+        [MARK_MISSING] = SYNC_LOST,  [MARK_BEHIND] = SYNC_RESTORED,
+    };
+    enum mark_verdict verdict = verdict_of(r);
+    /* A new store sends all its rows in any case. */
+    bool is_unused = verdict == MARK_FOREIGN && r->sent == 0 &&
+                     (r->mark.epoch == 0 || r->base.ops->remote->reader == NULL);
+    bool is_other = verdict == MARK_MISSING || (verdict == MARK_FOREIGN && !is_inherited(r));
+    int rc = is_unused ? 0 : sync_notes_add(&r->sync, reasons[verdict], e);
+    rc = rc == 0 && is_other && !r->has_made ? sync_notes_put_made(&r->sync, false, e) : rc;
+    return rc == 0 ? 0 : (e->code = MILL_EDOWN);
+}
+
 static int replace_mark(struct remote *r, struct error *e)
 {
     enum override_kind override = find_override(r);
@@ -253,6 +296,7 @@ static int replace_mark(struct remote *r, struct error *e)
     bool is_foreign = verdict_of(r) == MARK_FOREIGN;
     bool has_others = is_foreign && r->mark.epoch > 0;
     int rc = has_others ? remote_note_used(r, true, e) : 0;
+    rc = rc == 0 ? note_other_rows(r, e) : rc;
     rc = rc == 0 ? r->base.ops->remote->put_mark(r, &ours, e) : rc;
     if (rc != 0) {
         return rc;
@@ -300,6 +344,7 @@ static int ensure_connected(struct remote *r, struct error *e)
         return 0;
     }
     r->is_connected = true;
+    r->has_made = false;
     r->mark = (struct mark){0};
     int rc = r->base.ops->remote->connect(r, &r->mark, e);
     rc = rc == 0 && r->has_marks ? claim(r, e) : rc;
@@ -348,6 +393,12 @@ static int conclude(struct remote *r, int rc, bool will_wait, struct error *e)
 int remote_connect(struct remote *r, bool will_wait, struct error *e)
 {
     return conclude(r, ensure_connected(r, e), will_wait, e);
+}
+
+int remote_fail(struct remote *r, int rc, struct error *e)
+{
+    e->code = rc == MILL_ENOSPC ? MILL_EDOWN : rc;
+    return conclude(r, e->code, true, e);
 }
 
 int remote_try(struct remote *r, bool may_adopt, struct error *e)

@@ -26,10 +26,12 @@
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote_notes.h"
 #include "pipeline/output/row_counts.h"
+#include "pipeline/output/sync/sync_notes.h"
 #include "pipeline/output/unfilled_columns.h"
 
 struct remote;
 struct remote_rest;
+struct sync_reader;
 
 /**
  * Each function may block, but gives up when the target has been silent for some seconds, and asks
@@ -66,6 +68,8 @@ struct remote_ops {
     /** `send` takes the manifests of publication.next too, in as few transactions as it can. After
      *  a failure, the list may begin and end elsewhere. */
     bool takes_many;
+    /** Reads the target back for a sync, and needs read_mark. NULL: a sync sends all rows. */
+    const struct sync_reader *reader;
 };
 
 /** The instances of a cluster share a target, which has a mark for each shard. There a forwarder
@@ -100,6 +104,7 @@ struct remote {
     const atomic_bool *is_stopped;
     bool overrides[OVERRIDE_COUNT]; /**< given for this target; they count for the first contact */
     bool is_connected;
+    bool has_made;              /**< its target, since it connected */
     atomic_bool was_reached;    /**< since it was opened */
     bool was_known;             /**< the target was reached before, and has no override */
     uint64_t address;           /**< as in struct remote_notes */
@@ -117,6 +122,7 @@ struct remote {
     struct remote_notes in_batch;
     struct row_counts counts;         /**< the kind updates these counts */
     struct unfilled_columns unfilled; /**< for the thread that sends rows into columns */
+    struct sync_notes sync;
 };
 
 /* --- for the tables of a kind: output_ops.open, close, prepare; manifest_ops.publish.
@@ -136,6 +142,14 @@ struct manifest remote_manifest(const struct remote *r, const struct output_epoc
 
 /** Call this before the store's first rows are sent. @return 0, MILL_EDOWN */
 int remote_note_used(const struct remote *r, bool has_rows, struct error *e);
+
+/** Call this before the job creates its target, or first writes to one that has rows.
+ *  @return 0, MILL_EDOWN */
+int remote_note_made(struct remote *r, bool is_made, struct error *e);
+/** Call this if the target is gone, or has no rows, although it has a mark.
+ *  @param reason  SYNC_LOST or SYNC_EMPTY  @return 0, MILL_EDOWN */
+int remote_note_lost(struct remote *r, const struct mark *found, enum sync_reason reason,
+                     struct error *e);
 
 /** Returns the mark of a target that has the first `rows` rows of a manifest (or MARK_ALL_ROWS). */
 struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows);
@@ -182,6 +196,8 @@ void remote_commit_into(struct remote *r, struct store_batch *batch);
 
 /** Connects, unless connected already. @param will_wait  report it if the target is down */
 int remote_connect(struct remote *r, bool will_wait, struct error *e);
+/** End an exchange that has failed outside remote_ops.send. @return the error's new code */
+int remote_fail(struct remote *r, int rc, struct error *e);
 /** Only checks whether the target answers, fits, and does not belong to another store. Close the
  * output afterwards. */
 int remote_try(struct remote *r, bool may_adopt, struct error *e);

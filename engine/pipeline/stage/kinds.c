@@ -51,6 +51,7 @@ bool stage_is_always_idle(const struct graph_stage *stage, const struct stage_ta
 
 static int run_kind(struct stage_chunk *c, struct error *e)
 {
+    c->gives_all = c->gives_anew = settings_flag(&c->stage->settings, "gives_anew");
     int rc = ledgers_open(c, e);
     rc = rc == 0 ? stage_ops_of(c->stage)->run(c, e) : rc;
     return ledgers_close(c, rc, e);

@@ -224,6 +224,9 @@ int stage_chunk_run(struct stage_chunk *c, struct error *e)
     for (uint32_t i = 0; i < c->group_count && c->has_lost; i++) {
         lost += stage_chunk_is_lost(c, &c->h->chunk.groups[i]) ? 1 : 0;
     }
+    for (uint32_t i = 0; c->gives_anew && i < c->group_count; i++) {
+        c->h->chunk.groups[i].row &= ~(uint32_t)MILL_ROW_AGAIN; /* or an output would skip it */
+    }
     c->h->counts.heads[c->task->stage].out += c->group_count - lost;
     int rc = run_segments(c, false, e);
     return rc == 0 && c->after_run != NULL ? c->after_run(c, e) : rc;

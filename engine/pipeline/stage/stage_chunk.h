@@ -33,7 +33,8 @@ struct stage_chunk {
     uint64_t groups_run; /**< in this shard, before this chunk */
     struct summary_space space;
     struct ledgers *ledgers; /**< NULL: no stage reads its changing rows (changes/ledger.h) */
-    bool gives_all; /**< it must give each current row; one that is unchanged as MILL_ROW_AGAIN */
+    bool gives_all;  /**< it must give each current row; one that is unchanged as MILL_ROW_AGAIN */
+    bool gives_anew; /**< for a sync: the loops take all those rows for new ones */
     /** Gets each chunk whose loops have run; may be NULL. */
     int (*after_run)(struct stage_chunk *c, struct error *e);
 };

@@ -221,7 +221,8 @@ local function describe_outputs(plan)
          keyed = node.input.keyed or false, any_order = node.any_order or false,
          every = every_of(node), has_current_rows = node.input.target_rows ~= nil,
          settings = node.settings,
-         current = node.describe_current and { settings = node.describe_current(node) },
+         current = node.describe_current
+            and { settings = node.describe_current(ledgers.hash_of_steps) },
       }
    end
    return list

@@ -187,6 +187,19 @@ local function asked_of(node)
    return list
 end
 
+--- Hash what steps without a ledger make of a row. What a stage keeps is its own matter.
+---@param nodes table[]
+---@param more table further values and functions
+---@return number
+function M.hash_of_steps(nodes, more)
+   local all = { more }
+   for _, node in ipairs(nodes) do
+      all[#all + 1] = node.stage and { node.acc and node.acc.result or false, asked_of(node) }
+         or { node.kind, node.fn or false, node.computes or false }
+   end
+   return computed.hash(all)
+end
+
 ---@param ledger table
 ---@return number
 local function hash_of(ledger)

@@ -141,6 +141,12 @@ function commands.retry(options)
    end)(options)
 end
 
+--- With --data, the only argument is the output.
+function commands.sync(options)
+   if options.data and not options.output then options.job, options.output = nil, options.job end
+   return with_data("sync", require("tidemill.tools.syncing").main)(options)
+end
+
 --- A script's path may replace the job's name. With --data, the only argument is the script.
 function commands.cluster(options)
    if options.job and not options.script and options.job:match("%.lua$") then

@@ -3,6 +3,7 @@
 local engine = require "tidemill.engine"
 local finding = require "tidemill.tools.finding"
 local printing = require "tidemill.tools.printing"
+local stopped_job = require "tidemill.tools.stopped_job"
 
 local count = printing.count
 
@@ -102,44 +103,13 @@ local function progress_of(options)
    end
 end
 
---- The script that the next start would run, with the values of the last run.
-local function read_spec(options, is_withdrawn)
-   local spec, err, code = engine.stored(options.data, 1)
-   if not spec then return nil, err, code end
-   local path = options.script
-      or printing.short_path(finding.script_of(options.data, spec.canonical or spec.path))
-   local named = options.texts or {}
-   local text = not is_withdrawn
-      and (named.text or require("tidemill.tools.launch").read_file(path))
-   return {
-      path = path, text = text or spec.text, modules = not text and spec.modules or nil,
-      args = spec.args, overrides = spec.overrides, allow = spec.allow, time_ms = os.time() * 1000,
-      files = named.files,
-   }, not text
-end
-
 local function run_stopped(options, is_withdrawn)
-   local spec, is_stored, code = read_spec(options, is_withdrawn)
-   if not spec then return nil, is_stored, code end
-   local ok, launch, plan = pcall(require("tidemill.tools.launch").prepare, spec)
-   if not ok then return nil, tostring(launch), 2 end
-   if spec.missing_secret then return nil, spec.missing_secret, 2 end
-   local answer, err, shunned
-   answer, err, code, shunned = launch:retry({ data = options.data, check = options.check,
+   local launch, plan, is_stored = stopped_job.prepare(options, is_withdrawn)
+   if not launch then return nil, plan, is_stored end
+   local answer, err, code, shunned = launch:retry({ data = options.data, check = options.check,
       shuns_withdrawn = not is_stored and not plan.cluster }, progress_of(options))
    if shunned and not is_withdrawn then return run_stopped(options, true) end
    return answer, err, code
-end
-
---- The script's paths begin at the job's working folder. A data directory in .tidemill of this
---- folder is in the right place, also if both were moved or copied here.
-local function go_to_job(options)
-   local data = engine.real_path(options.data)
-   local is_here = options.data:gsub("^%./", ""):find("^%.tidemill/")
-   local folder = data and not is_here and finding.folder_of(data)
-   if not folder or engine.real_path(folder) == engine.real_path(".") then return end
-   local script = options.script and finding.absolute(options.script)
-   if finding.enter(folder) then options.data, options.script = data, script end
 end
 
 --- Warn if a file has changed: the job retries with the texts that it has loaded.
@@ -170,7 +140,7 @@ function M.main(options)
       answer, err, code = engine.ask(options.data, "retry", { check = options.check or false },
          progress_of(options))
    else
-      go_to_job(options)
+      stopped_job.enter(options)
       answer, err, code = run_stopped(options)
    end
    if not answer then return code, err end

@@ -11,6 +11,7 @@
 #include "pipeline/output/remote.h"
 #include "pipeline/output/remotes.h"
 #include "pipeline/output/row_view.h"
+#include "pipeline/output/sync/sync_request.h"
 #include "pipeline/stage/state_form.h"
 #include "pipeline/state/meta.h"
 
@@ -112,7 +113,10 @@ static int find_bounds(void *context, const struct manifest *m, struct error *e)
         w->form = form;
         w->from = sent >= m->epoch ? sent + 1 : m->epoch;
     }
-    if (m->left.size > 0 && w->from <= m->epoch) { /* the target has some of its rows */
+    /* The target has some of its rows; or they are those of a sync, which the past lacks. */
+    struct sync_request sync;
+    bool stays = m->left.size > 0 || (remotes_find_kind(m) != NULL && sync_request_find(m, &sync));
+    if (stays && w->from <= m->epoch) {
         w->from = m->epoch + 1;
     }
     return rc;

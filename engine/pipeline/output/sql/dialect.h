@@ -13,6 +13,7 @@
 #include "pipeline/output/database.h"
 #include "pipeline/output/sql/row_search.h"
 
+struct read_back_ops;
 struct sql_output;
 
 struct dialect {
@@ -27,6 +28,7 @@ struct dialect {
     int (*begin)(struct sql_output *o, struct error *e);
     /** Write the rows that have no refusal. Calls row_search_write, and returns as it does. */
     int (*write)(struct sql_output *o, struct row_batch *row_batch, struct error *e);
+    const struct read_back_ops *read_back;
 
     /** A query with a row for each column of the table $1 (named as in the settings), in the form
      *  that columns_learn takes. */

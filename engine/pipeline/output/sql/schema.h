@@ -7,8 +7,9 @@
 #include "pipeline/output/sql/dialect.h"
 
 /** After connecting: provide tidemill_marks and tidemill_refused, and check all that can be known
- *  of the output's table without rows. */
-int schema_check(struct sql_output *o, struct error *e);
+ *  of the output's table without rows.
+ *  @param loss  out: set if the output has current rows, and the table is missing or empty */
+int schema_check(struct sql_output *o, enum sync_reason *loss, struct error *e);
 
 /**
  * Whether the table takes the output's statements, whatever their rows are.

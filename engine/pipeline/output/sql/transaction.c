@@ -10,6 +10,7 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/output/outbox_rows.h"
 #include "pipeline/output/sql/column_notes.h"
+#include "pipeline/output/sql/read_back.h"
 #include "pipeline/output/sql/schema.h"
 #include "pipeline/output/sql/statement.h"
 
@@ -34,8 +35,11 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
 {
     struct sql_output *o = (struct sql_output *)r;
     int rc = database_judge_error(&o->database, o->dialect->connect(o, e), e);
-    rc = rc == 0 ? schema_check(o, e) : rc;
-    return database_connected(&o->database, found, rc == 0 ? read_mark(o, found, e) : rc);
+    enum sync_reason loss = 0;
+    rc = rc == 0 ? schema_check(o, &loss, e) : rc;
+    rc = rc == 0 ? read_mark(o, found, e) : rc;
+    rc = rc == 0 && loss != 0 ? remote_note_lost(r, found, loss, e) : rc;
+    return database_connected(&o->database, found, rc);
 }
 
 static int read_mark_again(struct remote *r, struct mark *found, struct error *e)
@@ -374,7 +378,9 @@ static int note_used(struct transaction *t, struct error *e)
     OWNED_TEXTS found = {0};
     OWNED char *statement = statement_build(&t->columns, "SELECT 1 FROM %t LIMIT 1");
     int rc = t->columns.has_table ? dialect_run(t->output, statement, NULL, &found, e) : 0;
-    return rc == 0 ? remote_note_used(&t->output->database.remote, found.count > 0, e) : rc;
+    struct remote *r = &t->output->database.remote;
+    rc = rc == 0 && found.count > 0 ? remote_note_made(r, false, e) : rc;
+    return rc == 0 ? remote_note_used(r, found.count > 0, e) : rc;
 }
 
 /* The mark remembers the written columns. Otherwise it would depend on the other rows of an epoch
@@ -467,4 +473,5 @@ const struct remote_ops transaction_ops = {
     .read_mark = read_mark_again,
     .swap_mark = swap_mark,
     .takes_many = true,
+    .reader = &read_back_reader,
 };

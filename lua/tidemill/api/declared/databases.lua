@@ -123,6 +123,11 @@ return {
                   .. "fails, the job [prints the statement]"
                   .. "(databases.md#a-missing-table-or-column).",
             },
+            owns = {
+               type = "boolean", otherwise = "true if the job has created the table",
+               help = "Whether only this output writes there, so that [a sync](sync.md) may "
+                  .. "delete rows that the job does not have.",
+            },
             id = {
                type = "string",
                help = "Distinguishes two outputs of a job whose tables have the same name.",

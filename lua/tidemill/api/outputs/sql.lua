@@ -170,6 +170,7 @@ local function describe(what, checked, settings)
    settings.create = checked.create
    settings.is_quiet = editions.silences("quiet_outputs") or nil
    if checked.keep and not checked.key then options.fail('%s: keep = "last" needs a key', what) end
+   if checked.owns and not checked.key then options.fail("%s: owns needs a key", what) end
    local node = databases.output(what, checked.table, checked.id, settings)
    local names = type(checked.key) == "string" and { checked.key } or checked.key
    function node.follow(input)
@@ -182,7 +183,7 @@ local function describe(what, checked, settings)
    end
    function node.make_deleter(tools) return sql_keys.make_deleter(names, checked.value, tools) end
    node.columns = describe_columns(checked, names, settings)
-   node.way_to_key = "give the table a key"
+   node.way_to_key, node.owns_target = "give the table a key", checked.owns
    return node
 end
 

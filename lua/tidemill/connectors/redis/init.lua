@@ -52,6 +52,11 @@ return {
                   otherwise = '`"hash"` for pairs, `"list"` for records',
                   help = "The Redis [data type](connectors/redis.md#writing) to write.",
                },
+               owns = {
+                  type = "boolean", otherwise = "true if the job has created the `key`",
+                  help = "Whether only this output writes there, so that [a sync](sync.md) may "
+                     .. "delete rows that the job does not have.",
+               },
                ttl = {
                   type = "duration", min = 1, default = "forever", forever = true,
                   help = "The time to live. Strings expire individually. With other types, the "

@@ -28,6 +28,7 @@ return function(given)
    end
    local node = databases.output("to_redis", checked.key, checked.id, settings)
    node.needs_pairs = BY_KEY[checked.type] and ("type = %q"):format(checked.type)
+   node.owns_target = checked.owns
    function node.target_of(input)
       if BY_KEY[checked.type or input.keyed and "hash"] then
          return { by_window = "start_ms", compares_texts = true }

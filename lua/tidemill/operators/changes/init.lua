@@ -105,6 +105,13 @@ return {
          v2 = "an edit of the function corrects all rows, and a row for which it fails is deleted.",
          write = "No change is needed.",
       },
+      outputs_sync = {
+         of = "a keyed output of changing rows, after a restore, a lost table or an edit",
+         v1 = "the job says that the target may be wrong, and names `tidemill sync`.",
+         v2 = "the job syncs the target by itself. From a table that it has created, it deletes "
+            .. "the rows that it does not have.",
+         write = "If other programs add rows to that table, write `owns = false`.",
+      },
       running_expires = {
          of = "an output, after `running { ttl = }` and a join, a union or a `lookup`",
          v1 = "the rows of an expired key are deleted.",

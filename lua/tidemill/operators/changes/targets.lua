@@ -1,4 +1,5 @@
 --- Decides how an output gets changing rows. shown.lua says what an output tells of its target.
+local current = require "tidemill.operators.changes.current"
 local editions = require "tidemill.api.editions"
 local history = require "tidemill.operators.changes.history"
 local inference = require "tidemill.operators.changes.inference"
@@ -106,6 +107,7 @@ function M.inherit(node)
    if not changes or node.shows_versions then return end
    local target = find_target(node, input)
    node.target_rows = target
+   if target.key_of then current.note(node, input) end
    if takes_versions(target, changes) then
       if target.keeps_last and changes.dropped_by then warn_of_stale_rows(node, changes) end
       return

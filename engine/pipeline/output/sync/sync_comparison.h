@@ -1,0 +1,89 @@
+/*
+ * Compares a target with all current rows of its output. The kind of output reads the target, and
+ * tells this module what it finds, in two passes:
+ *
+ *     each row of the job ─► missing, changed or the same ─► the rows to write
+ *                                      └─ the target's key ─┐
+ *     each key of the target that cannot be final ──────────┴─► difference.h ─► the extra keys
+ *
+ * Only the target knows which values and keys are equal, so a key is always in the target's own
+ * spelling. Both lists of keys wait on disk. Each is summed up in buckets, and only the keys of
+ * buckets that differ go into the difference. So a target that is nearly right costs no sorting.
+ *
+ * @thread publishing
+ */
+#pragma once
+
+#include "base/spool.h"
+#include "pipeline/output/remote.h"
+#include "pipeline/output/row_view.h"
+
+#define SYNC_BUCKETS 65536
+
+struct sync_counts {
+    uint64_t same;
+    uint64_t missing;
+    uint64_t changed;
+    uint64_t extra;
+    uint64_t final; /**< rows that only the target has, and that may be final */
+};
+
+/** A file that is written in pieces, and not synced. */
+struct sync_file {
+    char *path;
+    struct disk_file file;
+    uint64_t size;
+    struct buffer waiting;
+};
+
+struct sync_comparison {
+    struct remote *remote;
+    struct row_view *view;
+    struct sync_counts counts;
+    struct sync_file rows;  /**< those that differ, with their framing */
+    struct sync_file lines; /**< the list for the user: a line of JSON for each difference */
+    struct spool extra;     /**< keys */
+
+    char *folder;          /**< for scratch files */
+    struct spool keys[2];  /**< of the target, and of the job's rows; by enum difference_side */
+    uint64_t *bucket_sums; /**< the first list's, minus the second's */
+    bool has_finals;
+};
+
+/** What the target has for a row of the job. */
+struct sync_found {
+    struct slice key;    /**< data is NULL: it has no such row */
+    bool differs;        /**< of a row that it has */
+    struct slice stored; /**< that row as JSON, if it differs; may be empty */
+};
+
+/** How a kind of output reads its target back. The functions return as those of remote_ops do. An
+ *  error that waiting cannot cure makes the sync go on without reading. */
+struct sync_reader {
+    /** Call sync_comparison_take_row for each row of the manifest. */
+    int (*look_up)(struct remote *r, const struct publication *p, struct sync_comparison *c,
+                   struct error *e);
+    /** Call sync_comparison_take_key for each key of the target, at least once.
+     *  @param open_from_ms  as in struct sync_request */
+    int (*list_keys)(struct remote *r, int64_t open_from_ms, struct sync_comparison *c,
+                     struct error *e);
+    /** Delete the rows of these keys. */
+    int (*remove)(struct remote *r, const struct spool *keys, struct error *e);
+    /** Add the names of all marks that the server has. */
+    int (*list_marks)(struct remote *r, struct texts *names, struct error *e);
+    bool has_json_keys; /**< else a key is shown as a string */
+};
+
+/** @param list  path of the list. sync_comparison_close is needed in any case */
+int sync_comparison_open(struct sync_comparison *c, struct remote *r, const char *list,
+                         struct error *e);
+/** Removes the scratch files, and `rows`. */
+void sync_comparison_close(struct sync_comparison *c);
+
+/* These return 0, a disk error, or MILL_ESTOPPED. */
+int sync_comparison_take_row(struct sync_comparison *c, struct slice row,
+                             const struct sync_found *found, struct error *e);
+int sync_comparison_take_key(struct sync_comparison *c, struct slice key, bool may_be_final,
+                             struct error *e);
+/** After both passes: find the extra keys, and complete the files. */
+int sync_comparison_finish(struct sync_comparison *c, struct error *e);

@@ -1,0 +1,86 @@
+"""A job that writes one keyed table of SQLite, for the tests of `tidemill sync`."""
+import contextlib
+import json
+import shutil
+import sqlite3
+
+from harness import RELEASE
+
+TICKETS = """:key_by("id"):latest():filter(function(_, t) return t.open end):map_values("owner")"""
+TOTALS = """:key_by("id"):running():sum("n")"""
+TABLE = 'key = "id", value = "v", create = true'
+
+
+class Desk:
+    """The job "j" reads in/, and writes the table t of a.db."""
+
+    def __init__(self, place, chain=TICKETS, table=TABLE, edition="tidemill.v2", program=RELEASE):
+        self.place, self.edition, self.program, self.files = place, edition, program, 0
+        (place / "in").mkdir(exist_ok=True)
+        self.save(chain, table)
+
+    def save(self, chain, table=TABLE, more=""):
+        self.place.write("j.lua", f"""local mill = require "{self.edition}"
+local job = mill.job("j", {{ batch = "50ms" }})
+local rows = job:file_stream("in", {{ format = "json" }}){chain}
+rows:to_sqlite {{ file = "a.db", table = "t", {table} }}
+{more}
+return job
+""")
+
+    def add(self, *records):
+        self.files += 1
+        self.place.write("next", "".join(json.dumps(r) + "\n" for r in records))
+        (self.place / "next").rename(self.place / f"in/{self.files:05}.json")
+
+    def ask(self, *words, **options):
+        return self.place.run(*words, program=self.program, **options)
+
+    def once(self, *records, words=()):
+        if records:
+            self.add(*records)
+        return self.ask("run", "--once", "--keep-open", *words, "j.lua").exits(0)
+
+    def sql(self, statements):
+        with contextlib.closing(sqlite3.connect(self.place / "a.db", timeout=30)) as db:
+            db.executescript(statements)
+
+    def rows(self, query="SELECT * FROM t"):
+        with contextlib.closing(sqlite3.connect(self.place / "a.db", timeout=30)) as db:
+            return sorted(db.execute(query), key=repr)
+
+    @contextlib.contextmanager
+    def locked(self):
+        with contextlib.closing(sqlite3.connect(self.place / "a.db", timeout=30)) as db:
+            db.execute("BEGIN IMMEDIATE")
+            yield
+
+    def records(self):
+        return json.loads(self.ask("stats", "j", "--json").exits(0).out)["records"]
+
+    def sync(self, *words, code=0):
+        """-> the report of the first output"""
+        return json.loads(self.ask("sync", "j", "--json", *words).exits(code).out)[0]
+
+    def restore(self, backup="saved"):
+        shutil.rmtree(self.place / ".tidemill")
+        self.ask("restore", backup, "--data", ".tidemill/j", "--publish-again").exits(0)
+
+
+def ticket(number, owner="ann", is_open=True):
+    return {"id": number, "owner": owner, "open": is_open}
+
+
+def counts(report):
+    names = ("same", "missing", "changed", "extra", "final", "deleted", "refused")
+    return {name: report[name] for name in names if report[name]}
+
+
+def lose_two_batches(desk):
+    """Restore a backup after which the table has got rows, and add input that takes them back. The
+    right table is [(1, "ann")]."""
+    desk.once(ticket(1))
+    desk.ask("backup", "-q", "j", "saved").exits(0)
+    desk.once(ticket(1, "bob"), ticket(2, "bob"))
+    desk.restore()
+    desk.add(ticket(1), ticket(2, "bob", False))

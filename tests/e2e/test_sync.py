@@ -1,0 +1,319 @@
+"""`tidemill sync`, and the syncs that a job runs by itself, on SQLite. The oracle is the table that
+each test writes down, or computes from its input."""
+import json
+import random
+import shutil
+
+import pytest
+
+import stepping
+from harness import DEBUG, check, check_equal, wait_until
+from syncing import TABLE, TICKETS, TOTALS, Desk, counts, lose_two_batches, ticket
+
+FIRST = "tidemill"
+SPOIL = "DELETE FROM t WHERE id = 1; UPDATE t SET v = 'x' WHERE id = 2; INSERT INTO t VALUES (9, 'x')"
+HOUR = 3600000
+T0 = 1714557600000  # a full hour
+WINDOWS = """:event_time("t", { max_delay = "0s" }):key_by("id")
+   :tumbling("1h", { emit = "update" }):sum("n")"""
+BY_WINDOW = 'key = { "id", "window_start" }, value = "v", create = true'
+
+
+def three_tickets(place, **options):
+    desk = Desk(place, **options)
+    desk.once(ticket(1), ticket(2), ticket(3))
+    return desk, [(1, "ann"), (2, "ann"), (3, "ann")]
+
+
+def troubles(job):
+    return [t["reason"] for t in job.ask("stats")["troubles"] if t["kind"] == "output_out_of_sync"]
+
+
+# --- the command ---
+
+@pytest.mark.gate
+@pytest.mark.parametrize("is_running", [False, True])
+def test_a_check_finds_what_a_sync_then_mends(place, is_running):
+    desk, right = three_tickets(place)
+    job = stepping.start(place, "j.lua", at=None) if is_running else None
+    desk.sql(SPOIL)
+    wrong = desk.rows()
+    found = {"same": 1, "missing": 1, "changed": 1, "extra": 1}
+    check_equal(counts(desk.sync("--check", code=1)), found, "the check")
+    check_equal(desk.rows(), wrong, "the table after the check")
+    check_equal(counts(desk.sync()), {**found, "deleted": 1}, "the sync")
+    check_equal(desk.rows(), right, "the table")
+    check_equal(counts(desk.sync("t", "--check")), {"same": 3}, "the second check")
+    desk.add(ticket(3, "bob"))
+    if job:
+        job.advance()
+        job.stop()
+    desk.once()
+    check_equal(desk.rows(), [*right[:2], (3, "bob")], "the table after more input")
+    desk.ask("diff", "j", "--since", "all").exits(0)
+    desk.ask("check", "j").exits(0)
+
+
+@pytest.mark.parametrize("table,edition,prepare,code", [
+    (TABLE, FIRST, "", 1), (TABLE + ", owns = false", "tidemill.v2", "", 0),
+    (TABLE, "tidemill.v2", "CREATE TABLE t (id PRIMARY KEY, v)", 1)])
+def test_rows_stay_in_a_table_that_the_job_does_not_own(place, table, edition, prepare, code):
+    desk = Desk(place, table=table, edition=edition)
+    desk.sql(prepare)
+    desk.once(ticket(1))
+    desk.sql("INSERT INTO t VALUES (9, 'x')")
+    check(b"- [9]" in desk.ask("sync", "j").exits(0).out, "the row is not listed")
+    desk.sync("--check", code=code)
+    check_equal(desk.rows(), [(1, "ann"), (9, "x")], "the table")
+    desk.sync("--delete")
+    check_equal(desk.rows(), [(1, "ann")], "the table after --delete")
+
+
+def test_an_output_can_declare_that_it_owns_its_table(place):
+    desk = Desk(place, table=TABLE + ", owns = true", edition=FIRST)
+    desk.sql("CREATE TABLE t (id PRIMARY KEY, v); INSERT INTO t VALUES (9, 'x')")
+    desk.once(ticket(1))
+    desk.sync()
+    check_equal(desk.rows(), [(1, "ann")], "the table")
+
+
+def test_the_rows_of_another_job_or_output_stay(place):
+    desk, right = three_tickets(place)
+    other = (place / "j.lua").read_text().replace('"j"', '"k"').replace('"in"', '"other"')
+    place.write("k.lua", other)
+    place.write("other/1.json", json.dumps(ticket(7)) + "\n")
+    desk.ask("run", "--once", "k.lua").exits(0)
+    check_equal(desk.sync()["extra_rows"], "unowned", "the report")
+    desk.save(TICKETS, more='rows:map_keys(function(id) return id + 10 end)'
+              f':to_sqlite {{ file = "a.db", table = "t", id = "more", {TABLE} }}')
+    desk.once()
+    check_equal(desk.sync("--delete")["extra_rows"], "shared", "the report")
+    check_equal(desk.rows(), sorted([*right, (7, "ann"), *[(k + 10, v) for k, v in right]],
+                                    key=repr), "the table")
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize("step", ["", ":filter(function(_, n) return n > 0 end)"])
+def test_closed_windows_stay_and_open_ones_are_made_right(place, step):
+    desk = Desk(place, WINDOWS + step, BY_WINDOW)
+    desk.once({"id": 1, "t": T0, "n": 1})
+    desk.once({"id": 2, "t": T0 + HOUR + 5, "n": 2})
+    desk.once({"id": 2, "t": T0 + HOUR + 6, "n": 2})
+    right = desk.rows()
+    desk.sql("INSERT INTO t (id, window_start, window_end, v) SELECT 9, window_start, window_end, 9 "
+             "FROM t WHERE id = 2; UPDATE t SET v = 0 WHERE id = 2")
+    check_equal(counts(desk.sync("--delete")), {"changed": 1, "extra": 1, "deleted": 1, "final": 1},
+                "the report")
+    check_equal((desk.rows(), len(right)), (right, 2), "the table")
+
+
+@pytest.mark.parametrize("chain", [
+    WINDOWS, WINDOWS.replace('emit = "update"', 'correct_for = "10m"'),
+    WINDOWS.replace('tumbling("1h"', 'session("1h"'), WINDOWS + ":top_keys(1)",
+    WINDOWS.replace('"1h", {', '"1d", { zone = "Asia/Tokyo",')])
+def test_windows_that_the_end_of_the_input_has_closed_stay(place, chain):
+    desk = Desk(place, chain, BY_WINDOW)
+    desk.add({"id": 1, "t": T0, "n": 1}, {"id": 2, "t": T0 + 30 * HOUR, "n": 2})
+    desk.ask("run", "--once", "j.lua").exits(0)
+    right = desk.rows()
+    desk.sync("--delete")
+    check_equal((desk.rows(), len(right)), (right, 2), "the table")
+
+
+@pytest.mark.parametrize("step", ["", ":map_values(function(n) return n end)"])
+def test_expired_keys_stay_also_when_the_ttl_is_removed(place, step):
+    chain = ':event_time("t", { max_delay = "0s" }):key_by("id"):running%s:sum("n")' + step
+    desk = Desk(place, chain % '{ ttl = "1h" }')
+    for n in range(4):
+        desk.once({"id": min(n, 1), "t": T0 + 2 * HOUR * min(n, 1) + n, "n": 1})
+    check_equal(counts(desk.sync("--delete")), {"same": 1, "final": 1}, "the report")
+    desk.save(chain % "()", TABLE + ', nulls = "keep"')
+    desk.once(words=["--option", "on_change=keep"])
+    desk.sync()
+    check_equal(desk.rows(), [(0, 1), (1, 3)], "the table")
+
+
+def test_values_are_compared_as_the_table_stores_them(place):
+    desk = Desk(place, ':key_by("id"):latest()', 'key = "id", units = { at = "ms" }, owns = true')
+    desk.sql("CREATE TABLE t (id PRIMARY KEY, n REAL, s TEXT COLLATE NOCASE, at DATETIME, list, "
+             "d DEFAULT 'none', seen DEFAULT (random()), theirs)")
+    desk.once({"id": 1, "n": 1, "s": 5, "at": T0, "list": [1, {"a": 0.1}], "d": "x", "seen": 1},
+              {"id": "1.5", "n": 0.1 + 0.2, "s": "a"}, {"id": 0.1 + 0.2, "d": None})
+    desk.sql("UPDATE t SET theirs = 1")
+    check_equal(counts(desk.sync("--check")), {"same": 3}, "the report")
+    right = desk.rows("SELECT id, n, s, at, list, d, theirs FROM t")
+    desk.sql("UPDATE t SET s = 'A' WHERE s = 'a'; UPDATE t SET d = 'stale' WHERE n IS NULL;"
+             "INSERT INTO t (id) VALUES (x'00ff'), (0.3), ('a\"' || char(10)), (CAST(x'e9' AS TEXT))")
+    check_equal(counts(desk.sync()), {"same": 1, "changed": 2, "extra": 4, "deleted": 4}, "report")
+    check_equal(desk.rows("SELECT id, n, s, at, list, d, theirs FROM t"), right, "the table")
+
+
+def test_a_row_that_the_table_refuses_keeps_its_former_version(place):
+    desk = Desk(place, ':key_by("id"):latest():map_values("n")', TABLE + ", owns = true")
+    desk.sql("CREATE TABLE t (id PRIMARY KEY, v INTEGER CHECK (v < 9))")
+    desk.once(*[{"id": k, "n": 1} for k in range(4)])
+    desk.once({"id": 1, "n": "many"}, {"id": 2, "n": 10})
+    check_equal(counts(desk.sync(code=1)), {"same": 2, "changed": 2, "refused": 2}, "the report")
+    check_equal(desk.rows(), [(k, 1) for k in range(4)], "the table")
+
+
+def test_what_cannot_be_synced_is_refused_with_a_reason(place):
+    desk = Desk(place, ':key_by("id"):map_values("owner")')
+    desk.ask("sync", "j").exits(1, 2, 3)
+    desk.once(ticket(1))
+    check(b"latest()" in desk.ask("sync", "j").exits(2).out, "no way on is named")
+    desk.ask("sync", "j", "other").exits(2).says("no output other; it has: sqlite:t")
+    check_equal(desk.rows(), [(1, "ann")], "the table")
+
+
+def test_many_extra_rows_are_compared_on_disk(place):
+    desk = Desk(place, TOTALS, program=DEBUG)
+    desk.once(*[{"id": k, "n": k} for k in range(3000)])
+    desk.sql("INSERT INTO t SELECT -1 - id, v FROM t")
+    desk.ask("sync", "j", env={"TIDEMILL_TEST_SYNC_BYTES": "100"}).exits(0)
+    check_equal(set(desk.rows()), {(k, k) for k in range(3000)}, "the table")
+    check_equal(list((place / ".tidemill/j/spill").iterdir()), [], "scratch files")
+
+
+def test_a_busy_job_shows_no_false_difference_and_its_other_outputs_no_row(place):
+    desk = Desk(place, TOTALS)
+    desk.save(TOTALS, more="rows:updates():to_stdout()")
+    rng, totals = random.Random(1), {}
+    desk.once({"id": 0, "n": 0})
+    job = place.start("run", "j.lua")
+    wait_until(lambda: desk.ask("health", "j").code == 0, "the job runs")
+    for _ in range(15):
+        records = [{"id": rng.randrange(50), "n": 1} for _ in range(200)]
+        desk.add(*records)
+        desk.sync("--check")
+        for r in records:
+            totals[r["id"]] = totals.get(r["id"], 0) + 1
+    wait_until(lambda: dict(desk.rows()) == totals, "the table has all totals")
+    printed = job.signal(15).wait().exits(0).out.splitlines()
+    check_equal(len(set(printed)), len(printed), "the distinct rows of the other output")
+    desk.ask("diff", "j", "--since", "all").exits(0)
+
+
+# --- by itself ---
+
+@pytest.mark.gate
+def test_a_restore_leaves_no_stale_row(place):
+    desk = Desk(place)
+    lose_two_batches(desk)
+    desk.once().says_not("tidemill sync")
+    check_equal(desk.rows(), [(1, "ann")], "the table")
+
+
+@pytest.mark.gate
+def test_the_first_edition_has_a_trouble_until_the_command_has_run(place):
+    desk = Desk(place, edition=FIRST)
+    lose_two_batches(desk)
+    desk.once().says("comes from a backup. `tidemill sync j sqlite:t`")
+    job = stepping.start(place, "j.lua", at=None)
+    job.advance()
+    check("`tidemill sync j sqlite:t`" in troubles(job)[0], "{}", troubles(job))
+    desk.sync()
+    check_equal(desk.rows(), [(1, "ann"), (2, "bob")], "the table")
+    check("--delete" in troubles(job)[0], "{}", troubles(job))
+    desk.sync("--delete")
+    check_equal((desk.rows(), troubles(job)), ([(1, "ann")], []), "the table and the troubles")
+
+
+def test_a_restore_takes_back_the_ranks_of_windows_that_close_meanwhile(place):
+    desk = Desk(place, WINDOWS + ":top_keys(1)", BY_WINDOW)
+    desk.once({"id": 1, "t": T0, "n": 1}, {"id": 1, "t": T0 + HOUR, "n": 2})
+    desk.ask("backup", "-q", "j", "saved").exits(0)
+    desk.once({"id": 2, "t": T0 + HOUR + 1, "n": 3})
+    desk.restore()
+    desk.once({"id": 1, "t": T0 + HOUR + 2, "n": 5}, {"id": 3, "t": T0 + 2 * HOUR, "n": 1})
+    check_equal(desk.rows("SELECT id, v FROM t"), [(1, 1), (1, 7), (3, 1)], "the table")
+
+
+@pytest.mark.parametrize("loss", ["DROP TABLE t", "DELETE FROM t", None])
+def test_a_lost_table_is_filled_again(place, loss):
+    desk = Desk(place, TOTALS)
+    desk.once({"id": 1, "n": 1}, {"id": 2, "n": 2})
+    if loss:
+        desk.sql(loss)
+    else:
+        (place / "a.db").unlink()
+    desk.once(words=[] if loss else ["--publish-again", "sqlite:t"])
+    check_equal(desk.rows(), [(1, 1), (2, 2)], "the table")
+
+
+def test_a_table_that_is_dropped_under_a_running_job_is_filled_again(place):
+    desk = Desk(place, TOTALS)
+    desk.once({"id": 1, "n": 1}, {"id": 2, "n": 2})
+    job = stepping.start(place, "j.lua", at=None)
+    job.advance()
+    desk.sql("DROP TABLE t")
+    desk.add({"id": 1, "n": 10})
+    job.advance(2)
+    job.advance()
+    check_equal((desk.rows(), troubles(job)), ([(1, 11), (2, 2)], []), "the table and the troubles")
+
+
+def test_the_command_takes_a_lost_database_back(place):
+    desk = Desk(place, TOTALS, edition=FIRST)
+    desk.once({"id": 1, "n": 1})
+    (place / "a.db").unlink()
+    desk.ask("sync", "j").exits(3).says("--publish-again sqlite:t")
+    desk.sync("--publish-again", "sqlite:t")
+    check_equal(desk.rows(), [(1, 1)], "the table")
+    desk.once().says_not("sync")
+
+
+@pytest.mark.parametrize("edition", [FIRST, "tidemill.v2"])
+@pytest.mark.parametrize("chain,table,more,query,right", [
+    (TOTALS + ":map_values(function(n) return n * 10 end)", TABLE, "", "t", [(1, 10), (2, 20)]),
+    (TOTALS, TABLE.replace('"v"', '"w"'), "", "(SELECT id, w FROM t)", [(1, 1), (2, 2)]),
+    (TOTALS, TABLE, f'rows:to_sqlite {{ file = "a.db", table = "u", {TABLE} }}', "u",
+     [(1, 1), (2, 2)])], ids=["a function", "an option", "a new output"])
+def test_an_edit_reaches_all_rows_or_names_the_command(place, edition, chain, table, more, query,
+                                                       right):
+    desk = Desk(place, TOTALS, edition=edition)
+    desk.once({"id": 1, "n": 1}, {"id": 2, "n": 2})
+    desk.once().says_not("sync")
+    desk.save(chain, table, more)
+    ended = desk.once()
+    if edition == FIRST:
+        ended.says("`tidemill sync j sqlite:[tu]`")
+        desk.sync()
+    check_equal(desk.rows("SELECT * FROM " + query), right, "the table")
+    desk.once().says_not("sync")
+
+
+def test_a_new_filter_after_a_total_deletes_the_rows_that_it_drops(place):
+    desk = Desk(place, TOTALS)
+    desk.once({"id": 1, "n": 1}, {"id": 2, "n": 2})
+    job = stepping.start(place, "j.lua", at=None)
+    job.advance()
+    desk.save(TOTALS + ":filter(function(_, n) return n > 1 end)")
+    desk.ask("reload", "j").exits(0)
+    job.advance()
+    check_equal(desk.rows(), [(2, 2)], "the table")
+
+
+def test_a_fresh_start_deletes_nothing_unasked(place):
+    desk = Desk(place, TOTALS)
+    desk.once({"id": 1, "n": 1})
+    shutil.rmtree(place / "in")
+    (place / "in").mkdir()
+    desk.once({"id": 2, "n": 2}, words=["--fresh", "--discard"]).says("--delete")
+    check_equal(desk.rows(), [(1, 1), (2, 2)], "the table")
+
+
+def test_rows_that_a_full_backlog_has_dropped_are_a_trouble_until_a_sync(place):
+    desk = Desk(place, TOTALS, TABLE + ', backlog = "1MiB", when_full = "drop_oldest", timeout = "1s"')
+    desk.once({"id": 0, "n": 1})
+    job = place.start("run", "j.lua")
+    wait_until(lambda: desk.ask("health", "j").code == 0, "the job runs")
+    with desk.locked():
+        for part in range(8):
+            desk.add(*[{"id": f"{part}-{k:0100}", "n": 1} for k in range(3000)])
+            wait_until(lambda: desk.records() == 3000 * (part + 1), "the file is read")
+        job.wait_for_text("were dropped. `tidemill sync j sqlite:t`")
+    desk.sync()
+    check_equal(desk.rows("SELECT count(*) FROM t"), [(24001,)], "the rows")
+    job.signal(15).wait().exits(0)
+    desk.once().says_not("sync")
