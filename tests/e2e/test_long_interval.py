@@ -46,8 +46,8 @@ class Job:
         (self.place / "in").mkdir(exist_ok=True)
         path.rename(self.place / "in" / f"{self.files}.json")
 
-    def command(self, *words):
-        return self.place.run(*words, "--data", "data").exits(0)
+    def command(self, *words, env=None):
+        return self.place.run(*words, "--data", "data", env=env).exits(0)
 
     def total(self):
         return int(self.place.run("state", "./data", "total", "all").exits(0).out.split()[-1])
@@ -104,7 +104,7 @@ def test_a_rebuild_or_a_repair_does_not_wait(place, words):
     job = Job(place, PLAIN)
     job.command("reload")
     job.write("e.n * 7")
-    job.command("reload", *words)
+    job.command("reload", *words, env=AT_ONCE).says(r"tidemill: [a-z ]+: \d+ of \d+ batches")
     check_equal(job.total(), 7, "the total")
 
 
