@@ -1,5 +1,8 @@
 """Jobs whose batch time is hours ahead of the clock: each line is a batch, of an hour."""
+import contextlib
+import http.client
 import json
+import re
 import signal
 import time
 
@@ -11,6 +14,7 @@ from jobs import run_once
 
 HOUR_MS = 3600 * 1000
 MODULES = {1: "tidemill", 2: "tidemill.v2"}
+TOKEN, ADDRESS = "a-token-for-this-test", r"is at http://(127.0.0.1:\d+)/"
 LEADS = "returns the batch time, which is .* ahead of the machine's clock"
 
 
@@ -158,10 +162,20 @@ def test_since_and_history_go_by_the_clock(place):
 def test_stats_tell_when_batches_began(place):
     write_job(place, 1, 'lines:to_files("out")')
     _, before, _ = run_lines(place, "a", "abcd")
-    running = place.start("run", "job.lua")
+    running = place.start("run", "--http", "0", "job.lua", env={"TIDEMILL_HTTP_TOKEN": TOKEN})
     wait_until(lambda: place.run("stats", "job").code == 0, "the job's answer")
     batch = stats(place)["batch"]
     check(before <= batch["began"] <= now_ms() < batch["time"], "the batch is {}", batch)
+    began = time.strftime("%H:%M:%S", time.gmtime(batch["began"] // 1000))
+    shown = place.run("stats", "job", env={"TZ": "UTC"}).exits(0).out.decode()
+    check(began in shown, "stats does not print {}: {}", began, shown)
+    running.wait_for_text(ADDRESS)
+    connection = http.client.HTTPConnection(re.search(ADDRESS, running.err())[1])
+    with contextlib.closing(connection):
+        connection.request("GET", "/metrics", headers={"Authorization": f"Bearer {TOKEN}"})
+        metrics = connection.getresponse().read().decode()
+    seconds = float(re.search(r"(?m)^tidemill_last_batch_timestamp_seconds (\S+)", metrics)[1])
+    check_equal(round(seconds * 1000), batch["began"], "the time that TidemillHangs looks at")
     running.wait_for_handler().signal(signal.SIGTERM).wait().exits(0)
 
 

@@ -23,7 +23,7 @@ static const struct metric of_job[] = {
     {"tidemill_late_records_total", "sums.late", "Records too late for a window.", AS_IS},
     {"tidemill_scheduling_delay_seconds", "stats.batch.scheduling_delay",
      "How late the last batch began.", MS},
-    {"tidemill_last_batch_timestamp_seconds", "stats.batch.time", "Time of the last batch.",
+    {"tidemill_last_batch_timestamp_seconds", "stats.batch.began", "When the last batch began.",
      TIME_MS},
     {"tidemill_clock_jumps_total", "stats.clock_jumps", "Jumps of the machine's clock.", AS_IS},
     {"tidemill_kept_dead_letters", "stats.dead_letters.records",

@@ -220,7 +220,8 @@ end
 local function describe_batch(answer)
    local batch = answer.batch
    if answer.batches == 0 and batch.epoch == 0 then return "no batch has run yet" end
-   local name = ("batch %s of %s"):format(count(batch.epoch), printing.time(batch.time))
+   local name = ("batch %s of %s"):format(count(batch.epoch),
+      printing.time(math.min(batch.time, batch.began or batch.time)))
    if answer.batches == 0 then return name .. " is the last; none has run since the start" end
    return ("%s: %s records, %s rows; began %s late, took %s"):format(
       name, count(batch.records), count(batch.rows),
