@@ -156,7 +156,7 @@ groups:
           remedy: "`tidemill errors {{ $labels.instance }}` shows the reasons. Fix the script or the sender."
 
       - alert: TidemillDeadLetters
-        expr: tidemill_kept_dead_letters > 0
+        expr: tidemill_kept_dead_letters > 0 unless tidemill_drops_dead_letters == 1
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -166,11 +166,15 @@ groups:
             `tidemill retry {{ $labels.instance }}`. Or move their files away.
 
       - alert: TidemillDeadLettersNearLimit
-        expr: tidemill_kept_dead_letter_bytes > 0.8 * tidemill_kept_dead_letter_limit_bytes
+        expr: >-
+          tidemill_kept_dead_letter_bytes > 0.8 * tidemill_kept_dead_letter_limit_bytes
+          unless tidemill_drops_dead_letters == 1
         labels: { severity: critical }
         annotations:
           summary: "The dead letters of {{ $labels.instance }} are near dead_letters_max. The job stops at that limit."
-          remedy: Retry them, move their files out of dead_letters/, or raise the option.
+          remedy: >-
+            Retry them, move their files out of dead_letters/, raise the option, or set
+            dead_letters_when_full.
 
       - alert: TidemillLateRecords
         expr: rate(tidemill_late_records_total[10m]) > 0.001 * rate(tidemill_records_total[10m])

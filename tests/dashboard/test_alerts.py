@@ -105,6 +105,8 @@ STORIES = [
     ("DeadLetters", {"kept_dead_letters": steady(1), "kept_dead_letter_bytes": steady(0.7 * GIB)}),
     ("DeadLetters DeadLettersNearLimit",
      {"kept_dead_letters": steady(1e6), "kept_dead_letter_bytes": steady(0.9 * GIB)}),
+    ("", {"kept_dead_letters": steady(1e6), "kept_dead_letter_bytes": steady(0.9 * GIB),
+          "drops_dead_letters": steady(1)}),
     ("LateRecords", {"late_records_total": rising(120)}),
     ("WatermarkStuck", {"watermark_timestamp_seconds": steady(1)}),
     ("", {"watermark_timestamp_seconds": steady(1), "operator_records_in_total": steady(5)}),

@@ -136,7 +136,7 @@ def test_metrics_count_the_input_and_match_the_docs(place):
     values = {(s.name, s.labels.get("operator", "")): s.value
               for family in text_string_to_metric_families(text) for s in family.samples}
     for name, operator, wanted in [
-        ("paused", "", 0), ("kept_dead_letter_limit_bytes", "", 2**30),
+        ("paused", "", 0), ("kept_dead_letter_limit_bytes", "", 2**30), ("drops_dead_letters", "", 0),
         ("disk_size_bytes", "", shutil.disk_usage(place.folder).total),
         ("records_total", "", 3), ("failed_records_total", "", 1),
         ("read_bytes_total", "", (place / "in/sales.json").stat().st_size),

@@ -333,7 +333,11 @@ static void find_kept(struct troubles *t, const struct data_folder *data,
 {
     if (data->dead_letters != NULL) {
         kept_files_count(&notes->dead_letters, &data->disk, data->dead_letters);
-        add_kept(t, TROUBLE_DEAD_LETTERS, "dead letters", &notes->dead_letters, data->dead_letters);
+        /* A script that lets them give way expects them. `errors` still lists them. */
+        if (t->has_past || !t->runner->now->job.graph->options.drops_dead_letters) {
+            add_kept(t, TROUBLE_DEAD_LETTERS, "dead letters", &notes->dead_letters,
+                     data->dead_letters);
+        }
         OWNED char *refused = text_path(data->path, KEPT_ROWS_FOLDER);
         kept_files_count(&notes->refused_rows, &data->disk, refused);
         add_kept(t, TROUBLE_REFUSED_KEPT, "refused rows", &notes->refused_rows, refused);

@@ -32,6 +32,8 @@ static const struct metric of_job[] = {
      "Size of the dead letters on disk.", AS_IS},
     {"tidemill_kept_dead_letter_limit_bytes", "job.dead_letters_max",
      "The configured dead_letters_max.", AS_IS},
+    {"tidemill_drops_dead_letters", "job.drops_dead_letters",
+     "1 if the oldest dead letters give way at dead_letters_max.", AS_IS},
     {"tidemill_kept_refused_rows", "stats.refused_rows.records",
      "Refused rows stored on disk; estimated if many.", AS_IS},
     {"tidemill_past_seconds", "stats.past.span", "How far back batches can be replayed.", MS},

@@ -105,7 +105,7 @@ static void pack_job(const struct troubles *troubles, struct buffer *b)
     struct job *job = &r->now->job;
     const char *hindrance = report_hindrance(r);
     uint64_t epoch = r->now->driver.last.number;
-    pack_map(b, 10);
+    pack_map(b, 11);
     pack_text(b, "name", job->graph->name);
     pack_text(b, "version", TIDEMILL_VERSION);
     pack_text(b, "hindrance", hindrance == NULL ? "" : hindrance);
@@ -114,6 +114,7 @@ static void pack_job(const struct troubles *troubles, struct buffer *b)
     pack_number(b, "paused", r->is_paused);
     pack_number(b, "epoch", (double)epoch);
     pack_number(b, "dead_letters_max", (double)job->graph->options.dead_letters_max);
+    pack_number(b, "drops_dead_letters", job->graph->options.drops_dead_letters);
     pack_number(b, "interval", (double)job->graph->options.batch_ms);
     pack_number(b, "unpublished",
                 job->publisher_open ? (double)publishing_behind(&r->publishing, epoch) : 0);

@@ -241,6 +241,14 @@ local function print_past(past)
    printing.line("the past: " .. text)
 end
 
+--- Dead letters that may give way are not a trouble.
+local function print_dead_letters(answer)
+   for _, t in ipairs(answer.troubles or {}) do
+      if t.kind == "dead_letters_kept" then return end
+   end
+   print_count("dead letters", (answer.dead_letters or {}).records, "kept until they give way")
+end
+
 local function print_retries(answer)
    if (answer.retried_letters or 0) > 0 then
       printing.line(("dead letters: %s retried, %s failed again"):format(
@@ -293,6 +301,7 @@ local function print_stats(answer)
    end
    print_corrections(answer.operators)
    print_lookups(answer.lookups or {})
+   print_dead_letters(answer)
    print_retries(answer)
    print_reasons(answer.operators)
    print_outputs(answer.outputs or {})

@@ -127,7 +127,12 @@ def test_the_oldest_dead_letters_give_way_and_are_counted(place):
     check_equal(figure(job, "dropped_dead_letters"), 3000 - len(kept), "the count")
     job.feed("in/large", bad_lines(3000, 8000))  # one batch beyond the limit
     check_equal(figure(job, "dropped_dead_letters") + len(jobs.letters_of(place)), 8000, "all")
-    check("dropped dead letters" in place.run("stats", "job").exits(0).out.decode(), "stats")
+    text = place.run("stats", "job").exits(0).out.decode()
+    check("dropped dead letters" in text and "kept until they give way" in text, "stats: {}", text)
+    job.stop()
+    job = stepping.start(place, "job.lua", at=None)
+    for verb, is_listed in (("stats", False), ("errors", True)):
+        check_equal(b"dead_letters_kept" in place.run(verb, "--json", "job").out, is_listed, verb)
     job.stop()
 
 
