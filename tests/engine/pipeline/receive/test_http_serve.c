@@ -39,8 +39,15 @@ static void on_end(void *owner)
 static int begin_with(uint32_t clients_max)
 {
     static const char *const headers[] = {"Always", "this", NULL};
-    struct http_listen_options options = {&loop, "127.0.0.1", 0,    clients_max, 10,  headers,
-                                          admit, serve,       NULL, NULL,        NULL};
+    struct http_listen_options options = {
+        .loop = &loop,
+        .host = "127.0.0.1",
+        .clients_max = clients_max,
+        .body_bytes_max = 10,
+        .headers = headers,
+        .admit = admit,
+        .serve = serve,
+    };
     uv_loop_init(&loop);
     assert_int_equal(http_listen(&listener, &options, NULL), 0);
     peer_connect(&peer, &loop, http_listener_port(listener));
