@@ -26,6 +26,7 @@ enum capability {
     CAPABILITY_REDUCES_PAIRS,   /**< an operator that folds each pair into its key's value */
     CAPABILITY_SHOWS_CHART,     /**< an output whose rows the dashboard draws */
     CAPABILITY_SHOWS_METRICS,   /**< an output whose rows are series of /metrics */
+    CAPABILITY_TAKES_SNAPSHOTS, /**< a source that can fetch all its current rows again */
 };
 
 /** Ends with a kind of NULL. */

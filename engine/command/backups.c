@@ -68,6 +68,7 @@ static void set_findings(lua_State *L, const struct findings *f)
     values_set_flag(L, "is_running", f->is_running);
     values_set_flag(L, "is_backup", f->is_backup);
     values_set_flag(L, "is_of_cluster", f->is_of_cluster);
+    values_set_flag(L, "has_only_snapshots", f->has_snapshots && !f->has_pushed);
     lua_newtable(L);
     for (uint32_t i = 0; i < f->count; i++) {
         lua_newtable(L);

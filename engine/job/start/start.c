@@ -135,6 +135,7 @@ int job_take_over(struct job *job, struct job *before, struct error *e)
     rc = rc == 0 && job->options.share != NULL ? catalog_store_reserve(job, e) : rc;
     if (rc == 0 && is_again) {
         restored_release_targets(job);
+        restored_release_sources(job);
     }
     if (rc == 0 && job->options.mode.voice != MODE_SAYS_NOTHING) { /* a trial opens no output */
         report_unused_overrides(job);

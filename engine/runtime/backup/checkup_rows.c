@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/kinds.h"
 #include "base/memory.h"
 #include "job/start/letter_files.h"
 #include "job/start/lock_file.h"
@@ -176,6 +177,11 @@ static int read_log(const struct reading *r, const struct identity *source, stru
     }
     struct receiver_scan scan = {.seen = NULL};
     rc = receiver_scan_run(&scan, &o, NULL);
+    if (kind_can(source->kind, CAPABILITY_TAKES_SNAPSHOTS)) {
+        r->c->findings->has_snapshots = true;
+    } else if (rc != MILL_ENOENT) {
+        r->c->findings->has_pushed = true;
+    }
     judge_log(r->c, &o, &scan, rc == MILL_ENOENT && o.committed.end == 0 ? 0 : rc);
     receiver_scan_deinit(&scan);
     return progress_add(r->c->progress, 0, r->c->e);

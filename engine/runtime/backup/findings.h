@@ -46,6 +46,8 @@ struct findings {
     bool is_backup;
     bool has_contents;
     bool is_of_cluster; /**< a cluster's backup, on which no job has run */
+    bool has_snapshots; /**< a source can fetch all its rows again */
+    bool has_pushed;    /**< a source has received input that it cannot fetch again */
 };
 
 /** Add a finding. A file is listed once, with the first damage that was found. */

@@ -342,8 +342,9 @@ local function tell_of_restore(options, backup, result, is_other)
    if result.is_of_cluster then return tell_of_cluster(options, result) end
    local is_received = has_received_input(options.data)
       or not is_other and has_received_input(result.aside)
-   if is_received then warn_of_received_input(result, is_other) end
-   if result.aside and (is_other or not is_received) then
+   local is_lost = is_received and not result.has_only_snapshots
+   if is_lost then warn_of_received_input(result, is_other) end
+   if result.aside and (is_other or not is_lost) then
       engine.log(is_other and "warn" or "info", ("the previous data is in %s%s")
          :format(result.aside,
          is_other and "; that is another job, one that was started afresh, or a cluster's instance"

@@ -1,11 +1,13 @@
 """A server that cannot continue the job's position is noticed, and --reread repairs the rows."""
+import contextlib
 import shutil
+import sqlite3
 import subprocess
 
 import pytest
 
 from followed import Database, Follower, Logical, mirror
-from harness import check, check_equal, wait_until
+from harness import DEBUG, check, check_equal, wait_until
 
 TABLE = "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)"
 
@@ -100,3 +102,79 @@ def test_a_server_that_is_put_back_to_a_copy_on(place, timeline):
         replace_data(server, is_new)
         db.run("CREATE TABLE past_the_job AS SELECT generate_series(1, 50000)")
         check_loss(job, "lacks WAL" if is_new else "other transactions")
+
+
+OPEN = """db:table("t"):filter(function(_, t) return t.open end):map_values("owner")
+   :to_sqlite { file = "a.db", table = "open", key = "id", value = "owner", create = true }
+db:table("t"):map_keys("owner"):running():count()
+   :to_sqlite { file = "a.db", table = "owners", key = "owner", value = "n", create = true }"""
+RIGHT = {"open": "SELECT id, owner FROM t WHERE open",
+         "owners": "SELECT owner, count(*) FROM t GROUP BY 1"}
+
+
+class FollowerV2(Follower):
+    edition = "tidemill.v2"
+
+
+def restore_tickets(place, kind=FollowerV2):
+    """The targets have rows from after the backup, and the server has taken those back since."""
+    db = Database("CREATE TABLE t (id int PRIMARY KEY, owner text, open bool);"
+                  "INSERT INTO t VALUES (1, 'ann', true), (2, 'ann', true), (3, 'ann', true)")
+    job = kind(place, db, OPEN)
+    job.run().exits(0)
+    place.run("backup", "-q", "job", "saved").exits(0)
+    db.run("UPDATE t SET owner = 'bob' WHERE id = 1; INSERT INTO t VALUES (4, 'cy', true)")
+    lsn = db.one("SELECT pg_current_wal_lsn()")
+    job.run().exits(0)
+    wait_until(lambda: db.of_slot(f"confirmed_flush_lsn >= '{lsn}' AND NOT active"), "it is confirmed")
+    db.run("UPDATE t SET owner = 'ann', open = id < 2; DELETE FROM t WHERE id > 2;"
+           "INSERT INTO t VALUES (5, 'di', true)")
+    place.run("restore", "saved", "job", "--publish-again").exits(0).says_not("cannot be read again")
+    return db, job
+
+
+def check_tickets(place, db):
+    with contextlib.closing(sqlite3.connect(place / "a.db")) as target:
+        for table, query in RIGHT.items():
+            check_equal(sorted(target.execute(f"SELECT * FROM {table}")), sorted(db.run(query)), table)
+
+
+@pytest.mark.gate
+def test_a_restored_job_goes_on_and_makes_its_tables_right(place):
+    db, job = restore_tickets(place)
+    job.run().exits(0).says("reads the tables again").says_not("tidemill sync")
+    check_tickets(place, db)
+    db.wait_until_free()
+    db.run("SELECT pg_drop_replication_slot(%s)", db.slot)
+    job.run().exits(3).says("the slot was dropped")  # the restore counts once
+
+
+@pytest.mark.parametrize("failpoint", ["commit_after_write:kill@1", "commit_after_write:kill@2",
+                                       "sync_after_commit:kill@1", "sync_after_delete:kill@1"])
+def test_a_restored_job_goes_on_after_a_kill(place, failpoint):
+    db, job = restore_tickets(place)
+    job.run(program=DEBUG, env={"TIDEMILL_FAILPOINT": failpoint}, may_die=True).exits(-9)
+    job.run().exits(0)
+    check_tickets(place, db)
+
+
+def test_a_restored_job_of_the_first_edition_goes_on_and_names_the_command(place):
+    db, job = restore_tickets(place, Follower)
+    job.run().exits(0).says("tidemill sync job sqlite:open")
+    place.run("sync", "job", "--delete").exits(0)
+    check_tickets(place, db)
+
+
+def test_a_restored_job_does_not_take_another_server_for_its_own(place):
+    db, job = restore_tickets(place)
+    with Logical() as server:
+        job.database = Database("CREATE TABLE t (id int PRIMARY KEY, owner text, open bool)", server)
+        job.database.slot = db.slot
+        job.save(OPEN)
+        job.run().exits(3).says("another server")
+
+
+def test_a_fresh_start_deletes_the_rows_that_the_server_no_longer_has(place):
+    db, job = restore_tickets(place)
+    job.run("--fresh", "--discard").exits(0)
+    check_tickets(place, db)

@@ -127,6 +127,15 @@ bool pg_follower_follows_all(const struct pg_follower *f)
     return follows;
 }
 
+void pg_follower_begin_anew(struct pg_follower *f)
+{
+    for (uint32_t i = 0; i < f->table_count; i++) {
+        f->position.tables[i].is_complete = false;
+        f->position.tables[i].facts = 0;
+    }
+    f->position.lsn = 0;
+}
+
 static void take_reread(struct pg_follower *f, const char *name)
 {
     bool is_slot = strcmp(name, f->catalog.slot) == 0;
@@ -138,8 +147,9 @@ static void take_reread(struct pg_follower *f, const char *name)
         }
     }
     if (is_slot) {
-        f->position.lsn = 0;
+        pg_follower_begin_anew(f);
     }
+    f->is_restored = f->is_restored || strcmp(name, REREADS_RESTORED) == 0;
 }
 
 int pg_follower_take_rereads(struct pg_follower *f)

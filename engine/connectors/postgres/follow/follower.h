@@ -53,6 +53,7 @@ struct pg_follower {
     uint64_t news_epoch;    /**< the loop's: the batch that `news` is about */
     bool is_of_start;       /**< it was started with the job, not by a reload */
     bool awaits_commit;     /**< of a reload with --reread; the thread does nothing until then */
+    bool is_restored;       /**< from a backup; until the slot is checked */
     struct texts rereads;   /**< the names of --reread that the log does not show yet */
 
     struct pg_catalog catalog;
@@ -86,6 +87,8 @@ int pg_follower_store(struct pg_follower *f);
 
 /** Mark the tables that --reread names, and store that. */
 int pg_follower_take_rereads(struct pg_follower *f);
+/** Give up the slot and the position, and mark all tables. */
+void pg_follower_begin_anew(struct pg_follower *f);
 /** Mark the tables whose copy the job has lost. */
 void pg_follower_take_news(struct pg_follower *f);
 /** Read all tables from the catalog, and mark those whose rows have become stale. */

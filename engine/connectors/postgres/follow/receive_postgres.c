@@ -61,6 +61,22 @@ static int drop_old_slot(struct pg_follower *f, struct error *e)
                         e);
 }
 
+/* A backup's slot has gone on, or is gone. Another server is refused: the url may be wrong. */
+static int check_slot(struct pg_follower *f, const struct pg_sender *sender,
+                      const struct pg_slot *slot, struct error *e)
+{
+    const struct pg_position *p = &f->position;
+    int rc = p->lsn != 0 ? pg_slot_check(&f->catalog, sender, slot, p, e) : 0;
+    if (rc == MILL_EREFUSED && f->is_restored && sender->system == p->system) {
+        log_warn("%s: the server no longer has the changes since the backup, so the job reads the "
+                 "tables again, and corrects its results",
+                 f->thread.base.name);
+        pg_follower_begin_anew(f);
+        return 0;
+    }
+    return rc;
+}
+
 /* Nothing on the server is changed before all checks have passed. */
 static int prepare_server(struct pg_follower *f, const struct pg_sender *sender, struct error *e)
 {
@@ -68,7 +84,7 @@ static int prepare_server(struct pg_follower *f, const struct pg_sender *sender,
     struct pg_slot slot = {0};
     int rc = claim_slot(f, &slot, e);
     rc = rc == 0 ? pg_publication_read(&f->catalog, e) : rc;
-    rc = rc == 0 && p->lsn != 0 ? pg_slot_check(&f->catalog, sender, &slot, p, e) : rc;
+    rc = rc == 0 ? check_slot(f, sender, &slot, e) : rc;
     rc = rc == 0 ? pg_follower_read_catalog(f, e) : rc;
     rc = rc == 0 ? pg_publication_update(&f->catalog, f->tables, f->table_count, e) : rc;
     rc = rc == 0 && pg_follower_needs_snapshot(f) ? pg_follower_read_catalog(f, e) : rc;
@@ -81,6 +97,7 @@ static int prepare_server(struct pg_follower *f, const struct pg_sender *sender,
                  f->catalog.slot);
         figures_add(&pg_source(f)->figures, "failovers", 1);
     }
+    f->is_restored = false;
     p->system = sender->system;
     p->timeline = sender->timeline;
     return pg_follower_store(f);

@@ -169,8 +169,7 @@ int pg_slot_check(const struct pg_catalog *c, const struct pg_sender *s, const s
               "max_slot_wal_keep_size";
     } else if (slot->confirmed > p->lsn) {
         why = "the slot is ahead of the job: another job has used it, or the data directory is "
-              "from a backup (if outputs have rows from after that backup, empty them and use "
-              "--fresh instead)";
+              "from a backup";
     } else if (c->publication != p->publication) {
         why = "the publication was dropped";
     }

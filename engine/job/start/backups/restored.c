@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
+#include "base/kinds.h"
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
@@ -10,6 +11,7 @@
 #include "pipeline/output/files/resync.h"
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/remote.h"
+#include "pipeline/source/received/receiver_source.h"
 
 #define FILE_BYTES 16
 
@@ -78,6 +80,18 @@ void restored_release_targets(struct job *job)
         if (job->outputs[i]->ops->remote != NULL && r->has_marks) {
             r->overrides[OVERRIDE_PUBLISH_AGAIN] = true;
             r->was_known = false;
+        }
+    }
+}
+
+/* A batch commits the order, so it outlives the file. */
+void restored_release_sources(struct job *job)
+{
+    for (uint32_t i = 0; i < job->graph->source_count; i++) {
+        if (kind_can(job->graph->sources[i].kind, CAPABILITY_TAKES_SNAPSHOTS) &&
+            job->sources[i]->ops == &source_received) {
+            rereads_ask(receiver_source_rereads(job->sources[i]), REREADS_RESTORED);
+            job->changes.is_decided = true;
         }
     }
 }

@@ -1,6 +1,7 @@
 /*
  * `tidemill restore --publish-again`: the next start acts as if it had that option for each folder
- * and target. A service has no command line that could be changed for one start.
+ * and target, and --reread where it is needed. A service has no command line that could be changed
+ * for one start.
  *
  *     PUBLISH_AGAIN   a file in the data directory: store id u64, epoch u64
  *
@@ -28,6 +29,9 @@ int restored_resync_folders(struct job *job, struct error *e);
  * store.
  */
 void restored_release_targets(struct job *job);
+
+/** Let the sources that take snapshots do so, if their servers have gone on since the backup. */
+void restored_release_sources(struct job *job);
 
 /** After an edit of a stopped job: warn if no job has started since the restore. */
 void restored_warn_of_edit(const struct data_folder *d);

@@ -15,6 +15,9 @@
 #include "pipeline/source/received/receiver_log.h"
 #include "pipeline/state/store.h"
 
+/** In place of a name: the job comes from a backup, so take snapshots if changes are lost. */
+#define REREADS_RESTORED "\n"
+
 struct rereads {
     struct receiver_log *log;
     struct texts asked; /**< names that the next commit takes; a reload may still fail */

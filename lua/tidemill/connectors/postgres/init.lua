@@ -75,6 +75,7 @@ return {
             is = "source", code = "source",
             can = {
                delivery = "exactly once", needs_server = true, sender_keeps = true,
+               takes_snapshots = true,
                delivery_note = "A transaction is never split over batches.",
                cannot_join_lines = "it gives rows",
                in_cluster_instead = "read that with the option key, and :latest()",

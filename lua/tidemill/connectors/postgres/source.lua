@@ -50,7 +50,6 @@ return function(_, given)
    settings.slot, settings.table_count, settings.has_transactions = slot, 0, true
    return {
       source = "postgres", is_received = true, settings = settings, wrap = open, test_inputs = {},
-      takes_snapshots = true,
       options = formats.check("postgres", { format = "json" }, false), hashed = {},
    }
 end

@@ -1,6 +1,7 @@
 --- Describes the current rows of an output, for syncs (engine/pipeline/output/sync/sync_notes.h).
 local editions = require "tidemill.api.editions"
 local inputs = require "tidemill.api.inputs"
+local rooms = require "tidemill.api.rooms"
 
 local M = {}
 
@@ -60,7 +61,7 @@ end
 ---@return boolean
 local function is_of_snapshots(output)
    for _, node in ipairs(nodes_before(output, function(n) return n.source end)) do
-      if node.source and not node.takes_snapshots then return false end
+      if node.source and not rooms.can(node.source).takes_snapshots then return false end
    end
    return true
 end
