@@ -245,6 +245,13 @@ groups:
             stops reading input, or drops rows.
           remedy: Fix the target. To gain time, raise the output's backlog and reload.
 
+      - alert: TidemillOutOfSync
+        expr: tidemill_troubles{kind="output_out_of_sync"} > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "A target of {{ $labels.instance }} may not have the job's current rows."
+          remedy: "`tidemill why {{ $labels.instance }}` names the target, and the `tidemill sync` that corrects it."
+
       - alert: TidemillRowsDropped
         expr: increase(tidemill_output_dropped_rows_total[1h]) > 0
         labels: { severity: warning }

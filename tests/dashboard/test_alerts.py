@@ -119,6 +119,7 @@ STORIES = [
     ("", {"output_backlog_age_seconds": rising(60, since=117), "output_up": lately(3, 0, 1)}),
     ("BacklogNearLimit", {"output_backlog_bytes": steady(0.9 * GIB)}),
     ("", {"output_backlog_bytes": steady(500), "output_backlog_limit_bytes": steady(0)}),
+    ("OutOfSync", {trouble("output_out_of_sync"): steady(1)}),
     ("RowsDropped", {"output_dropped_rows_total": lately(5, 1)}),
     ("RowsRefused", {"output_refused_rows_total": lately(5, 1)}),
     ("", {"output_dropped_rows_total": steady(9), "output_refused_rows_total": steady(9)}),

@@ -19,11 +19,14 @@ class Desk:
         (place / "in").mkdir(exist_ok=True)
         self.save(chain, table)
 
+    def output(self, table):
+        return f'to_sqlite {{ file = "a.db", table = "t", {table} }}'
+
     def save(self, chain, table=TABLE, more=""):
         self.place.write("j.lua", f"""local mill = require "{self.edition}"
 local job = mill.job("j", {{ batch = "50ms" }})
 local rows = job:file_stream("in", {{ format = "json" }}){chain}
-rows:to_sqlite {{ file = "a.db", table = "t", {table} }}
+rows:{self.output(table)}
 {more}
 return job
 """)
@@ -56,7 +59,7 @@ return job
             yield
 
     def records(self):
-        return json.loads(self.ask("stats", "j", "--json").exits(0).out)["records"]
+        return json.loads(self.ask("stats", "j", "--json").exits(0).out)["batch"]["total_records"]
 
     def sync(self, *words, code=0):
         """-> the report of the first output"""

@@ -109,7 +109,8 @@ def test_closed_windows_stay_and_open_ones_are_made_right(place, step):
 
 @pytest.mark.parametrize("chain", [
     WINDOWS, WINDOWS.replace('emit = "update"', 'correct_for = "10m"'),
-    WINDOWS.replace('tumbling("1h"', 'session("1h"'), WINDOWS + ":top_keys(1)",
+    WINDOWS.replace('tumbling("1h", { emit = "update" }', 'session("1h", { correct_for = "10m" }'),
+    WINDOWS + ":top_keys(1)",
     WINDOWS.replace('"1h", {', '"1d", { zone = "Asia/Tokyo",')])
 def test_windows_that_the_end_of_the_input_has_closed_stay(place, chain):
     desk = Desk(place, chain, BY_WINDOW)
@@ -275,10 +276,11 @@ def test_an_edit_reaches_all_rows_or_names_the_command(place, edition, chain, ta
     desk.once({"id": 1, "n": 1}, {"id": 2, "n": 2})
     desk.once().says_not("sync")
     desk.save(chain, table, more)
-    ended = desk.once()
     if edition == FIRST:
-        ended.says("`tidemill sync j sqlite:[tu]`")
+        desk.once({"id": 1, "n": 0}).says("`tidemill sync j sqlite:[tu]`")
         desk.sync()
+    else:
+        desk.once()
     check_equal(desk.rows("SELECT * FROM " + query), right, "the table")
     desk.once().says_not("sync")
 
@@ -305,7 +307,7 @@ def test_a_fresh_start_deletes_nothing_unasked(place):
 
 def test_rows_that_a_full_backlog_has_dropped_are_a_trouble_until_a_sync(place):
     desk = Desk(place, TOTALS, TABLE + ', backlog = "1MiB", when_full = "drop_oldest", timeout = "1s"')
-    desk.once({"id": 0, "n": 1})
+    desk.once({"id": "first", "n": 1})
     job = place.start("run", "j.lua")
     wait_until(lambda: desk.ask("health", "j").code == 0, "the job runs")
     with desk.locked():

@@ -47,7 +47,7 @@ struct sync_run {
 
 static struct remote *remote_at(const struct job *job, uint32_t output)
 {
-    return job->outputs[output]->ops->remote != NULL ? (struct remote *)job->outputs[output] : NULL;
+    return remote_of(job->outputs[output]);
 }
 
 static uint32_t find_target(const struct job *job, const char *target)
@@ -337,6 +337,18 @@ static bool lacks_first_batch(const struct job *job)
     return c->has_graph || c->has_script || c->is_decided || job->data->last.number == 0;
 }
 
+/* An edit is found after the script's first batch, which --once runs only if it has a reason. */
+static void ask_for_first_batch(struct job *job)
+{
+    struct job_changes *c = &job->changes;
+    bool is_edited = (c->has_graph || c->has_script) && job->data->last.number > 0;
+    for (uint32_t i = 0; is_edited && i < job->output_count; i++) {
+        const struct remote *r = remote_at(job, i);
+        c->is_decided = c->is_decided || (r != NULL && r->sync.output != NULL &&
+                                          settings_flag(&r->base.graph->current, "syncs"));
+    }
+}
+
 static bool is_free(const struct runner *r)
 {
     const struct driver *d = &r->now->driver;
@@ -410,6 +422,7 @@ static int step(struct runner_sync *base, struct runner *r, bool is_last, struct
         return !base->is_alone ? SYNC_GO_ON : must_end ? SYNC_END_JOB : SYNC_WAIT;
     }
     if (lacks_first_batch(d->job)) {
+        ask_for_first_batch(d->job);
         return await_first_batch(s);
     }
     review_script(s);

@@ -15,7 +15,8 @@
  *     past/           what forks need to run batches again (job/past/folder.h)
  *     spill/          what does not fit into memory; emptied at every start. A file there has
  *                     no name, or is named KIND-ID, with an id of 16 hexadecimal digits
- *     repairs/        rows that repairs could not correct (job/past/repaired.h)
+ *     repairs/        rows that repairs could not correct (job/past/repaired.h), and the
+ *                     reports of syncs (pipeline/output/sync/sync_send.h)
  *     swap/           only while a repair takes over (store_swap.h)
  *     repair.lock     held by the command that repairs the job (change/reload/repair/lock.h)
  *     FRESH           only while --fresh is at work
@@ -32,7 +33,8 @@
  *     replaced-TIME/  what a restore has set aside
  *     PUBLISH_AGAIN   from a restore to the next batch (backups/restored.h)
  *     used/           which remote targets had rows before the store's
- *                     (pipeline/output/remote_notes.h)
+ *                     (pipeline/output/remote_notes.h), and which need a sync
+ *                     (pipeline/output/sync/sync_notes.h)
  *     http.token      opens the state and the script of a job with --http (observe/web/token.h)
  *     control.sock    answers other programs while the job runs (runtime/control/server.h)
  *

@@ -7,6 +7,7 @@
 #include "base/memory.h"
 #include "change/reload/reload.h"
 #include "change/reload/repair/running.h"
+#include "change/sync/sync_run.h"
 #include "job/epoch/rejects_pack.h"
 #include "observe/inspect/advance.h"
 #include "observe/inspect/cluster.h"
@@ -314,6 +315,7 @@ const struct control_method inspect_methods[] = {
     {"repair", NULL, running_repair},
     {"resume", resume, NULL},
     {"retry", NULL, retry},
+    {"sync", NULL, sync_run_ask},
     {"state", NULL, whole_job_state},
     {"state_call", NULL, state_call},
     {"stats", stats, NULL},

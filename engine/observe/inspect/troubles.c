@@ -16,6 +16,7 @@
 #include "pipeline/data/pack.h"
 #include "pipeline/flow/state_memory.h"
 #include "pipeline/output/kept_rows.h"
+#include "pipeline/output/remote.h"
 #include "pipeline/receive/tls_server.h"
 #include "pipeline/source/source_report.h"
 #include "runtime/run/log_queue.h"
@@ -33,6 +34,7 @@ static const char *const kind_names[TROUBLE_KINDS] = {
     [TROUBLE_OUTPUT_DOWN] = "output_down",
     [TROUBLE_OUTPUT_BEHIND] = "output_behind",
     [TROUBLE_OUTPUT_REFUSING] = "output_refusing",
+    [TROUBLE_OUT_OF_SYNC] = "output_out_of_sync",
     [TROUBLE_ROWS_REFUSED] = "rows_refused",
     [TROUBLE_ROWS_DROPPED] = "rows_dropped",
     [TROUBLE_TABLE_STALE] = "table_stale",
@@ -187,6 +189,17 @@ static void add_refusals(struct troubles *t, const struct output_figures *f)
                                               rows, f->totals.place, f->totals.reason));
         one->count = refused;
         one->kept_in = memory_text(f->totals.place);
+    }
+}
+
+static void find_out_of_sync(struct troubles *t, const struct job *job)
+{
+    for (uint32_t i = 0; i < job->output_count; i++) {
+        const struct remote *r = remote_of(job->outputs[i]);
+        char *reason = r == NULL ? NULL : sync_notes_trouble(&r->sync);
+        if (reason != NULL) {
+            (void)add(t, TROUBLE_OUT_OF_SYNC, r->base.graph->label, reason);
+        }
     }
 }
 
@@ -422,6 +435,7 @@ static void find_all(struct troubles *t, struct runner *r, bool has_past)
     find_sources(t, &r->now->job);
     find_lookups(t, &r->now->driver);
     find_outputs(t, r->now);
+    find_out_of_sync(t, &r->now->job);
     find_notices(t, &r->now->job);
     find_mixed(t, &r->now->driver);
     find_growth(t, &r->notes.growth, &r->now->job);
@@ -470,7 +484,8 @@ char *troubles_describe_stoppage(const struct troubles *t)
 {
     for (const struct trouble *one = t->items; one < t->items + t->count; one++) {
         if (one->hinders || one->kind == TROUBLE_OUTPUT_DOWN ||
-            one->kind == TROUBLE_OUTPUT_BEHIND || one->kind == TROUBLE_OUTPUT_REFUSING) {
+            one->kind == TROUBLE_OUTPUT_BEHIND || one->kind == TROUBLE_OUTPUT_REFUSING ||
+            one->kind == TROUBLE_OUT_OF_SYNC) {
             return text_format("%s: %s", one->label, one->reason);
         }
     }

@@ -8,7 +8,7 @@
 
 /* clang-format off */
 const struct mode modes[MODE_COUNT] = {
-    /*                  clock    input     outputs    syncs    says     ends   looks  held   frames */
+    /*                  clock    input     outputs    syncs    says     ends   looks  held frames */
     ROW(LIVE,           MACHINE, SOURCES,  PUBLISHED, CHANGES, ALL,     false, false, false, false),
     ROW(ONCE,           MACHINE, SOURCES,  PUBLISHED, ALL,     ALL,     true,  false, false, false),
     ROW(TEST,           VIRTUAL, GIVEN,    CAPTURED,  ALL,     DOUBTS,  true,  true,  false, false),

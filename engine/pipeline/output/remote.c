@@ -282,7 +282,8 @@ static int note_other_rows(struct remote *r, struct error *e)
     /* A new store sends all its rows in any case. */
     bool is_unused = verdict == MARK_FOREIGN && r->sent == 0 &&
                      (r->mark.epoch == 0 || r->base.ops->remote->reader == NULL);
-    bool is_other = verdict == MARK_MISSING || (verdict == MARK_FOREIGN && !is_inherited(r));
+    bool is_other = verdict == MARK_MISSING || verdict == MARK_UNUSED ||
+                    (verdict == MARK_FOREIGN && !is_inherited(r));
     int rc = is_unused ? 0 : sync_notes_add(&r->sync, reasons[verdict], e);
     rc = rc == 0 && is_other && !r->has_made ? sync_notes_put_made(&r->sync, false, e) : rc;
     return rc == 0 ? 0 : (e->code = MILL_EDOWN);

@@ -157,6 +157,12 @@ struct mark remote_mark_after(const struct remote *r, const struct manifest *m, 
 /** The last of the manifests that a call of `send` takes. */
 const struct manifest *remote_last_manifest(const struct remote *r, const struct publication *p);
 
+/** @return NULL: the output is not one with remote_ops */
+static inline struct remote *remote_of(struct output *o)
+{
+    return o->ops->remote != NULL ? (struct remote *)o : NULL;
+}
+
 /** Whether the job is ending. If so, the function of remote_ops should return, with any error. */
 static inline bool remote_is_stopped(const struct remote *r)
 {

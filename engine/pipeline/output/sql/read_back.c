@@ -54,12 +54,26 @@ static void find_shape(const struct columns *c, const struct row_batch_row *row,
     }
 }
 
+/* Outside its strings, a computed default has a call, or a word such as CURRENT_DATE. */
+static bool is_computed(const char *sql)
+{
+    static const char *const words[] = {"current_", "localtime", "user"};
+    bool is_in_string = false;
+    bool is = false;
+    for (const char *at = sql; *at != '\0' && !is; at++) {
+        is_in_string = is_in_string != (*at == '\'');
+        is = !is_in_string && at[1] == '(' && strchr("(+-*/|", *at) == NULL;
+        for (size_t i = 0; i < sizeof words / sizeof *words && !is_in_string; i++) {
+            is = is || strncasecmp(at, words[i], strlen(words[i])) == 0;
+        }
+    }
+    return is;
+}
+
 static bool has_known_default(const struct column *column)
 {
-    const char *text = column->fallback;
     return (column->traits & (TRAIT_GENERATED | TRAIT_HIDDEN_DEFAULT)) == 0 &&
-           (*text == '\'' || (strchr(text, '(') == NULL && strcasestr(text, "current_") == NULL &&
-                              strcasestr(text, "local") == NULL));
+           !is_computed(column->fallback);
 }
 
 struct lookup {

@@ -379,7 +379,11 @@ static int note_used(struct transaction *t, struct error *e)
     OWNED char *statement = statement_build(&t->columns, "SELECT 1 FROM %t LIMIT 1");
     int rc = t->columns.has_table ? dialect_run(t->output, statement, NULL, &found, e) : 0;
     struct remote *r = &t->output->database.remote;
-    rc = rc == 0 && found.count > 0 ? remote_note_made(r, false, e) : rc;
+    const struct output_env *env = r->base.env;
+    /* If a former store has left rows, its mark has already told who made the table. */
+    bool are_foreign = found.count > 0 &&
+                       !remote_notes_was_used(env->disk, env->data_folder, r->base.graph->target);
+    rc = rc == 0 && are_foreign ? remote_note_made(r, false, e) : rc;
     return rc == 0 ? remote_note_used(r, found.count > 0, e) : rc;
 }
 
