@@ -275,7 +275,7 @@ static int commit_rows(struct sync_run *s, struct remote *remote, struct error *
     if (rc != 0 || c->request.is_check) {
         return rc;
     }
-    FAILPOINT(sync_after_commit);
+    (void)FAILPOINT(sync_after_commit);
     if (sync_notes_remove(&remote->sync, s->reasons, NULL) != 0) {
         tell(remote); /* or the sync would run again and again */
     }
