@@ -77,6 +77,23 @@ def test_an_output_can_declare_that_it_owns_its_table(place):
     check_equal(desk.rows(), [(1, "ann")], "the table")
 
 
+@pytest.mark.parametrize("prepare,right", [
+    ("", [(1, "ann")]), ("CREATE TABLE t (id PRIMARY KEY, v)", [(1, "ann"), (9, "x")])])
+@pytest.mark.parametrize("loss", ["table", "database", "data directory"])
+def test_a_table_keeps_its_owner_after_a_loss(place, prepare, right, loss):
+    desk = Desk(place)
+    desk.sql(prepare)
+    desk.once(ticket(1))
+    if loss == "database":
+        (place / "a.db").unlink()
+    desk.sql("DROP TABLE t" if loss == "table" else "")
+    desk.once(words={"table": [], "database": ["--publish-again", "sqlite:t"],
+                     "data directory": ["--fresh", "--discard"]}[loss])
+    desk.sql("INSERT INTO t VALUES (9, 'x')")
+    desk.sync()
+    check_equal(desk.rows(), right, "the table")
+
+
 def test_the_rows_of_another_job_or_output_stay(place):
     desk, right = three_tickets(place)
     other = (place / "j.lua").read_text().replace('"j"', '"k"').replace('"in"', '"other"')

@@ -104,7 +104,7 @@ struct remote {
     const atomic_bool *is_stopped;
     bool overrides[OVERRIDE_COUNT]; /**< given for this target; they count for the first contact */
     bool is_connected;
-    bool has_made;              /**< its target, since it connected */
+    bool has_made;              /**< its target since it connected, or will have to */
     atomic_bool was_reached;    /**< since it was opened */
     bool was_known;             /**< the target was reached before, and has no override */
     uint64_t address;           /**< as in struct remote_notes */

@@ -182,7 +182,9 @@ int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
     struct remote *r = &o->database.remote;
     int rc = c->has_table ? 0 : remote_note_lost(r, &r->mark, SYNC_LOST, e);
     rc = rc == 0 && !settings_flag(c->settings, "create") ? ask_for(o, c, &changes, e) : rc;
-    rc = rc == 0 && !c->has_table ? remote_note_made(r, true, e) : rc;
+    /* A table that replaces a lost one has the same writers, and so the same owner. */
+    bool is_first = !c->has_table && r->mark.epoch == 0 && r->published == 0;
+    rc = rc == 0 && is_first ? remote_note_made(r, true, e) : rc;
     if (rc == 0 && !c->has_table && r->mark.epoch > 0 && r->sync.output == NULL) {
         log_warn_once(r->name,
                       "%s: the table is gone, and is created again without the earlier rows",

@@ -37,6 +37,7 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     int rc = database_judge_error(&o->database, o->dialect->connect(o, e), e);
     enum sync_reason loss = 0;
     rc = rc == 0 ? schema_check(o, &loss, e) : rc;
+    r->has_made = r->has_made || loss == SYNC_LOST;
     rc = rc == 0 ? read_mark(o, found, e) : rc;
     rc = rc == 0 && loss != 0 ? remote_note_lost(r, found, loss, e) : rc;
     return database_connected(&o->database, found, rc);
@@ -373,17 +374,14 @@ static int write_epochs(struct transaction *t, const struct publication *p, stru
 
 /* Notes whether the table has rows. An upsert needs the right to read its key, which is enough for
  * this query. */
-static int note_used(struct transaction *t, struct error *e)
+static int note_used(struct transaction *t, const char *written, struct error *e)
 {
     OWNED_TEXTS found = {0};
     OWNED char *statement = statement_build(&t->columns, "SELECT 1 FROM %t LIMIT 1");
     int rc = t->columns.has_table ? dialect_run(t->output, statement, NULL, &found, e) : 0;
     struct remote *r = &t->output->database.remote;
-    const struct output_env *env = r->base.env;
-    /* If a former store has left rows, its mark has already told who made the table. */
-    bool are_foreign = found.count > 0 &&
-                       !remote_notes_was_used(env->disk, env->data_folder, r->base.graph->target);
-    rc = rc == 0 && are_foreign ? remote_note_made(r, false, e) : rc;
+    /* After --fresh or a restore, the rows may be the job's own. The mark has columns then. */
+    rc = rc == 0 && found.count > 0 && *written == '\0' ? remote_note_made(r, false, e) : rc;
     return rc == 0 ? remote_note_used(r, found.count > 0, e) : rc;
 }
 
@@ -396,7 +394,7 @@ static int write_rows(struct transaction *t, const struct publication *p, const 
     const struct remote *r = &o->database.remote;
     columns_init(&t->columns, &r->base.graph->settings);
     int rc = schema_read(o, &t->columns, written, e);
-    rc = rc == 0 && t->is_first && t->columns.key_count > 0 ? note_used(t, e) : rc;
+    rc = rc == 0 && t->is_first && t->columns.key_count > 0 ? note_used(t, written, e) : rc;
     rc = rc == 0 ? write_epochs(t, p, e) : rc;
     OWNED char *now = columns_written(&t->columns);
     columns_deinit(&t->columns);
