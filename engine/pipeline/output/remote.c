@@ -279,12 +279,16 @@ static int note_other_rows(struct remote *r, struct error *e)
         [MARK_MISSING] = SYNC_LOST,  [MARK_BEHIND] = SYNC_RESTORED,
     };
     enum mark_verdict verdict = verdict_of(r);
-    /* A new store sends all its rows in any case. */
-    bool is_unused = verdict == MARK_FOREIGN && r->sent == 0 &&
-                     (r->mark.epoch == 0 || r->base.ops->remote->reader == NULL);
+    unsigned reason = reasons[verdict];
+    /* A new store sends all its rows in any case, but cannot withdraw those of the former one. */
+    if (verdict == MARK_FOREIGN && r->sent == 0) {
+        reason = r->mark.epoch == 0                    ? 0
+                 : r->base.ops->remote->reader == NULL ? SYNC_UNREAD
+                                                       : reason;
+    }
     bool is_other = verdict == MARK_MISSING || verdict == MARK_UNUSED ||
                     (verdict == MARK_FOREIGN && !is_inherited(r));
-    int rc = is_unused ? 0 : sync_notes_add(&r->sync, reasons[verdict], e);
+    int rc = sync_notes_add(&r->sync, reason, e);
     rc = rc == 0 && is_other && !r->has_made ? sync_notes_put_made(&r->sync, false, e) : rc;
     return rc == 0 ? 0 : (e->code = MILL_EDOWN);
 }
