@@ -1,6 +1,7 @@
 #include "instance.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -8,8 +9,12 @@
 #include "change/reload/candidate.h"
 #include "change/reload/reload.h"
 #include "change/reload/withdrawal.h"
+#include "change/sync/sync_run.h"
 #include "command/cluster_instance.h"
 #include "fake_kafka.h"
+#include "observe/inspect/methods.h"
+#include "pipeline/output/remote.h"
+#include "system/databases.h"
 #include "system/disk.h"
 #include "system/wrap.h"
 #include "trace.h"
@@ -26,8 +31,11 @@ struct run {
     struct runner runner;
     uv_async_t notice;
     bool is_open;
-    enum instance_command command; /* until it is done */
-    char *before;                  /* the script that ran when the command came */
+    enum instance_command command;       /* until it is done */
+    char *before;                        /* the script that ran when the command came */
+    const struct control_method *method; /* of COMMAND_CALL */
+    struct slice request;
+    struct instance_options options;
 };
 
 static struct run *run_of(const struct instance *i)
@@ -39,6 +47,7 @@ void instance_init(struct instance *i, const char *name)
 {
     snprintf(i->machine.name, sizeof i->machine.name, "%s", name);
     i->machine.clock_ahead_us = one_in(2) ? random_between(-600 * SECOND, 600 * SECOND) : 0;
+    i->answer.max = LIMIT_CONTROL_ANSWER_BYTES;
     int rc = disk_make_folder(&disk_real, i->machine.name, NULL);
     check(rc == 0);
 }
@@ -69,11 +78,44 @@ static void on_reloaded(void *context, uint64_t epoch, const struct error *e)
     r->command = COMMAND_NONE;
 }
 
+static void on_answer(void *context, const struct buffer *value, const struct error *e)
+{
+    struct run *r = context;
+    trace("answer: %s", e == NULL ? "done" : e->message);
+    if (e == NULL) {
+        (void)!buffer_append(&r->instance->answer, value->data, value->size);
+    }
+    r->command = r->command == COMMAND_CALL ? COMMAND_NONE : r->command;
+}
+
+/* There is no control socket, so each call is one of on_command. */
+WRAP(void, control_answer, struct control_call *call, const struct buffer *value,
+     const struct error *e)
+{
+    on_answer(call, value, e);
+}
+
+WRAP(void, control_progress, struct control_call *call, const char *text)
+{
+    (void)call;
+    (void)text;
+}
+
+WRAP(bool, control_call_has_left, struct control_call *call)
+{
+    (void)call;
+    return false;
+}
+
 static void on_command(uv_async_t *notice)
 {
     struct run *r = notice->data;
     if (r->command == COMMAND_STOP) {
         runner_stop(&r->runner);
+        return;
+    }
+    if (r->command == COMMAND_CALL) {
+        r->method->run(&r->runner, (struct control_call *)r, r->request);
         return;
     }
     r->before = memory_text(running_text(r));
@@ -84,17 +126,53 @@ static void on_command(uv_async_t *notice)
 const char *instance_text(const struct instance *i)
 {
     const struct run *r = run_of(i);
-    return r != NULL && r->is_open && r->command == COMMAND_NONE ? running_text(r) : NULL;
+    return r != NULL && r->is_open && r->command == COMMAND_NONE && !r->options.only_syncs
+               ? running_text(r)
+               : NULL;
 }
 
 void instance_send(struct instance *i, enum instance_command command)
 {
-    static const char *const names[] = {NULL, "stop", "reload", "undo"};
+    static const char *const names[] = {NULL, "stop", "reload", "undo", "call"};
     check(instance_text(i) != NULL);
     trace("%s %s", names[command], i->machine.name);
     i->has_reloaded = false;
     run_of(i)->command = command;
     uv_async_send(&run_of(i)->notice);
+}
+
+void instance_call(struct instance *i, const char *method, struct slice request)
+{
+    struct run *r = run_of(i);
+    r->method = inspect_methods_with_rooms();
+    while (strcmp(r->method->name, method) != 0) {
+        r->method++;
+    }
+    r->request = request;
+    buffer_clear(&i->answer);
+    instance_send(i, COMMAND_CALL);
+}
+
+/* @return NULL: the first output is not to a server */
+static const struct sync_notes *notes_of(const struct run *r)
+{
+    const struct job *job = &r->runner.now->job;
+    bool has_notes = job->output_count > 0 && job->outputs[0]->ops->remote != NULL;
+    return has_notes ? &((const struct remote *)job->outputs[0])->sync : NULL;
+}
+
+bool instance_is_syncing(const struct instance *i)
+{
+    const struct run *r = run_of(i);
+    if (r == NULL || !r->is_open || r->command == COMMAND_RELOAD) {
+        return false;
+    }
+    return runner_is_syncing(&r->runner) || (notes_of(r) != NULL && notes_of(r)->is_sending);
+}
+
+char *instance_sync_trouble(const struct instance *i)
+{
+    return sync_notes_trouble(notes_of(run_of(i)));
 }
 
 /* --- its process --- */
@@ -114,15 +192,22 @@ static void *run_job(void *context)
 {
     struct run *r = context;
     OWNED char *data = text_path(r->instance->machine.name, "data");
-    struct runner_options options = {
-        .job = {.modules = embedded_modules,
-                .jit_off = true,
-                .mode = modes[r->instance->once ? MODE_ONCE : MODE_LIVE]},
-        .data_folder = data,
-        .open_instance = instance_open,
-        .withdraw = withdrawal_begin};
+    struct instance_options *own = &r->options;
+    struct overrides overrides = {&own->override, own->override.name != NULL};
+    struct sync_client client = {own->wish, .context = r, .progress = on_said, .ended = on_answer};
+    bool is_once = r->instance->once || own->only_syncs;
+    struct runner_options options = {.job = {.modules = embedded_modules,
+                                             .jit_off = true,
+                                             .mode = modes[is_once ? MODE_ONCE : MODE_LIVE],
+                                             .keep_open = own->only_syncs},
+                                     .data_folder = data,
+                                     .fresh = own->is_fresh ? FRESH_DISCARD : FRESH_OFF,
+                                     .sync = sync_run_create(own->only_syncs ? &client : NULL),
+                                     .open_instance = instance_open,
+                                     .withdraw = withdrawal_begin};
     struct error e = {0};
     int rc = load_script(r, &options.job, &e);
+    options.job.overrides = &overrides;
     rc = rc == 0 ? runner_open(&r->runner, &options, &e) : rc;
     r->instance->may_fail |= rc == MILL_ENOSPC; /* `tidemill run` waits, and starts again */
     if (rc == 0) {
@@ -132,11 +217,16 @@ static void *run_job(void *context)
         rc = runner_run(&r->runner, &e);
         r->is_open = false;
     }
-    bool is_due = r->command == COMMAND_STOP || (r->instance->once && rc == 0);
+    if (own->only_syncs) {
+        sync_run_conclude(options.sync);
+    }
+    bool is_due = r->command == COMMAND_STOP || (is_once && rc == 0) ||
+                  (r->instance->may_be_refused && rc == MILL_EREFUSED);
     if (!is_due && !r->instance->may_fail) {
         trace_fail("ended: %s: %s", r->instance->machine.name, e.message);
     }
     runner_close(&r->runner);
+    sync_run_destroy(options.sync);
     candidate_close(&r->script);
     trace("stopped%s%s", rc == 0 ? "" : ": ", rc == 0 ? "" : e.message);
     fake_kafka_kill(r->process.id);
@@ -153,6 +243,10 @@ void instance_start(struct instance *i)
     struct run *r = memory_zero(1, sizeof *r);
     r->process = (struct process){++last_id, &i->machine, PROCESS_RUNS};
     r->instance = i;
+    r->options = i->next;
+    i->next = (struct instance_options){.is_fresh = false};
+    i->result = 0;
+    buffer_clear(&i->answer);
     i->process = &r->process;
     i->may_fail = false;
     disks_fail(&i->machine, 0);
@@ -172,6 +266,7 @@ void instance_kill(struct instance *i)
     p->state = PROCESS_DEAD;
     fake_kafka_kill(p->id);
     disks_crash(p);
+    databases_crash(p);
     fiber_self()->lock_count--;
 }
 

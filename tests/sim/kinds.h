@@ -21,6 +21,9 @@ void cluster_open_brokers(uint64_t seed, enum trace_level level);
 /** Two jobs write to one target from copies of a data directory. */
 void copies_run(void);
 
+/** A job's keyed target is damaged in many ways, and syncs must make it right. */
+void syncs_run(void);
+
 /*
  * A job that runs alone must give the same rows in a random history as in one batch. A *case* is
  * the text of such a job and history. The functions that return one give it to the caller.

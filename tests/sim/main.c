@@ -38,7 +38,7 @@ static const struct kind {
     enum counter counters[2]; /* the first, and the one after the last */
     enum mutant mutants[2];
 } kinds[] = {
-    {"job", alone_run, {COUNT_rows, COUNTER_COUNT}, {MUTANT_FRESH_IS_ENDED, MUTANT_COUNT}},
+    {"job", alone_run, {COUNT_rows, COUNT_backups}, {MUTANT_FRESH_IS_ENDED, MUTANT_NONE_IS_FINAL}},
     {"cluster",
      cluster_run_events,
      {0, COUNT_power_cuts},
@@ -46,6 +46,7 @@ static const struct kind {
     {"changes", cluster_run_changes, {0, COUNT_power_cuts}, {0, 0}},
     {"following", cluster_run_following, {0, COUNT_power_cuts}, {0, 0}},
     {"copies", copies_run, {0, 0}, {0, 0}},
+    {"syncs", syncs_run, {COUNT_backups, COUNTER_COUNT}, {MUTANT_NONE_IS_FINAL, MUTANT_COUNT}},
 };
 
 static const struct kind *kind;
@@ -273,11 +274,11 @@ int main(int argc, char **argv)
     kind = find_kind(argv[optind]);
     const char *first = kind == NULL ? NULL : argv[optind + 1];
     if (kind == NULL || (first == NULL) != tries_mutants || mutant == MUTANT_COUNT) {
-        fputs(
-            "usage: sim [-v | -vv] [-m MUTANT] job|cluster|changes|following|copies SEED [COUNT]\n"
-            "       sim [-v] [-m MUTANT] job FILE\n"
-            "       sim -M job|cluster\n",
-            stderr);
+        fputs("usage: sim [-v | -vv] [-m MUTANT] KIND SEED [COUNT]\n"
+              "       sim [-v] [-m MUTANT] job FILE\n"
+              "       sim -M job|cluster|syncs\n"
+              "KIND: job, cluster, changes, following, copies, syncs\n",
+              stderr);
         return 2;
     }
     open_parent();

@@ -1,5 +1,6 @@
 #include "mutants.h"
 
+#include "change/sync/current_rows.h"
 #include "cluster/exchange/kafka_exchange.h"
 #include "cluster/kafka_inbox.h"
 #include "cluster/replica.h"
@@ -25,6 +26,9 @@ const char *const mutant_names[MUTANT_COUNT] = {
     [MUTANT_TIES_GO_BY_KEY] = "ties-go-by-key",
     [MUTANT_EVENTS_DO_NOT_WAIT] = "events-do-not-wait",
     [MUTANT_EXPIRES_AT_ONCE] = "expires-at-once",
+    [MUTANT_NONE_IS_FINAL] = "none-is-final",
+    [MUTANT_ALL_ARE_MADE] = "all-are-made",
+    [MUTANT_RESTORE_IS_UNNOTED] = "restore-is-unnoted",
 };
 
 static enum mutant mutant;
@@ -126,6 +130,25 @@ WRAP(struct lag, lags_of_stage, const struct lags *l, const struct job *job,
      const struct graph_stage *s)
 {
     return mutant == MUTANT_EXPIRES_AT_ONCE ? (struct lag){0} : REAL(lags_of_stage)(l, job, s);
+}
+
+/* --- of syncs --- */
+
+WRAP(int64_t, current_rows_open_from, const struct driver *d, uint32_t output)
+{
+    return mutant == MUTANT_NONE_IS_FINAL ? SYNC_NONE_FINAL
+                                          : REAL(current_rows_open_from)(d, output);
+}
+
+WRAP(bool, sync_notes_is_made, const struct sync_notes *n)
+{
+    return mutant == MUTANT_ALL_ARE_MADE || REAL(sync_notes_is_made)(n);
+}
+
+WRAP(int, sync_notes_add, struct sync_notes *n, unsigned reasons, struct error *e)
+{
+    unsigned lost = mutant == MUTANT_RESTORE_IS_UNNOTED ? SYNC_RESTORED : 0;
+    return REAL(sync_notes_add)(n, reasons & ~lost, e);
 }
 
 void mutant_use(enum mutant m)

@@ -23,6 +23,11 @@ enum mutant {
     MUTANT_TIES_GO_BY_KEY,     /**< a stage does not pass on the positions of its records */
     MUTANT_EVENTS_DO_NOT_WAIT, /**< events meet a table that is not loaded */
     MUTANT_EXPIRES_AT_ONCE,    /**< keys expire while their records wait */
+
+    /* Of syncs. */
+    MUTANT_NONE_IS_FINAL,      /**< a sync takes final rows for stale ones */
+    MUTANT_ALL_ARE_MADE,       /**< a job owns a table that it has not created */
+    MUTANT_RESTORE_IS_UNNOTED, /**< no sync follows a restore */
     MUTANT_COUNT,
 };
 

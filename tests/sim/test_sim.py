@@ -55,6 +55,12 @@ def test_copies_of_a_data_directory_lose_no_row_silently(run_tests, first, count
     run_tests(*SIMULATE, "copies", first, count)
 
 
-@pytest.mark.parametrize("kind", [pytest.param("cluster", marks=pytest.mark.gate), "job"])
+@pytest.mark.parametrize("first, count", [
+    pytest.param(1, 25, marks=pytest.mark.gate), (26, 200), (FRESH_SEED, 25), *slow(226, 2001, 600)])
+def test_syncs_make_targets_right(run_tests, first, count):
+    run_tests(*SIMULATE, "syncs", first, count)
+
+
+@pytest.mark.parametrize("kind", [pytest.param("cluster", marks=pytest.mark.gate), "job", "syncs"])
 def test_each_mutant_is_found(run_tests, kind):
     run_tests(*SIMULATE, "-M", kind)

@@ -13,7 +13,12 @@ enum trace_level { TRACE_NONE, TRACE_EVENTS, TRACE_REQUESTS };
         X(stuck_clients), X(compactions), X(clock_jumps), X(undos), X(migrations), X(renames),     \
         X(withdrawals), /* Of both. */ X(rows), X(starts), X(stops), X(kills), X(freezes),         \
         X(reloads), /* Of a job alone. */ X(power_cuts), X(disk_faults), X(long_downtimes),        \
-        X(rocksdb_jobs), X(packed_files), X(rotations)
+        X(rocksdb_jobs), X(packed_files), X(rotations), /* Of syncs. */ X(backups), X(restores),   \
+        X(fresh_starts), X(dropped_tables), X(emptied_tables), X(restored_targets),                \
+        X(foreign_rows), X(edited_rows), X(edited_scripts), X(new_outputs), X(refused_starts),     \
+        X(kills_in_syncs), X(power_cuts_in_syncs), X(checks), X(differences), X(syncs),            \
+        X(deleting_syncs), X(stopped_syncs), X(troubles), X(topics), X(current_rows),              \
+        X(final_rows), X(kept_foreign_rows)
 #define COUNTER_NUMBER(name) COUNT_##name
 enum counter { COUNTERS(COUNTER_NUMBER), COUNTER_COUNT };
 

@@ -3,30 +3,17 @@
 --- graph follows the clock and a side table.
 local seed, partition_count, folder, follows = ...
 
-local ffi = require "ffi"
+local sqlite = dofile(folder .. "/../sqlite.lua")
 
-ffi.cdef [[
-int sqlite3_open(const char *name, void **db);
-int sqlite3_prepare_v2(void *db, const char *sql, int size, void **statement, const char **rest);
-int sqlite3_step(void *statement);
-const char *sqlite3_column_text(void *statement, int column);
-int sqlite3_finalize(void *statement);
-const char *sqlite3_errmsg(void *db);
-]]
-
-local SQLITE_ROW, SQLITE_DONE = 100, 101
 local BEGIN_MS, STEP_MS = 1700000000000, 100
 
 local random = math.random
-local sqlite = ffi.load("libsqlite3.so.0")
 
 math.randomseed(seed)
 
 local graph = dofile(folder .. "/graphs.lua").make(follows)
 local key_count = random(30)
-local handle = ffi.new("void *[1]")
-assert(sqlite.sqlite3_open(":memory:", handle) == 0)
-local db = handle[0]
+local db = sqlite.open(":memory:")
 
 local shown = {} -- the output, folded
 local answers = {} -- by form
@@ -34,18 +21,11 @@ local answers = {} -- by form
 ---@param sql string
 ---@return table<string, table<string, boolean>> values of the second column, by the first
 local function query(sql)
-   local rc = sqlite.sqlite3_prepare_v2(db, sql, -1, handle, nil)
-   assert(rc == 0, ffi.string(sqlite.sqlite3_errmsg(db)))
-   local statement, rows = handle[0], {}
-   rc = sqlite.sqlite3_step(statement)
-   while rc == SQLITE_ROW do
-      local key = ffi.string(sqlite.sqlite3_column_text(statement, 0))
-      rows[key] = rows[key] or {}
-      rows[key][ffi.string(sqlite.sqlite3_column_text(statement, 1))] = true
-      rc = sqlite.sqlite3_step(statement)
+   local rows = {}
+   for _, row in ipairs(assert(sqlite.query(db, sql))) do
+      rows[row[1]] = rows[row[1]] or {}
+      rows[row[1]][row[2]] = true
    end
-   assert(rc == SQLITE_DONE, ffi.string(sqlite.sqlite3_errmsg(db)))
-   sqlite.sqlite3_finalize(statement)
    return rows
 end
 

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "fake_disk.h"
 #include "job/start/data_folder.h"
+#include "pipeline/output/files/waiting.h"
 #include "pipeline/state/store.h"
 #include "system/mount.h"
 #include "system/wrap.h"
@@ -42,7 +43,7 @@ void disks_open(void (*on_write)(struct process *p))
     check(found != NULL);
 }
 
-static void wait_for_disk(void)
+void disks_wait(void)
 {
     if (notify == NULL) {
         return;
@@ -71,7 +72,7 @@ static int take_failure(void)
 
 static void before_output(bool is_sync)
 {
-    wait_for_disk();
+    disks_wait();
     struct disks *d = own_disks();
     if (d->failure != 0 && is_sync == (d->failure == MILL_ESYNC)) {
         fake_disk_fail(d->output, 1, take_failure());
@@ -160,7 +161,8 @@ WRAP(int, store_open_rocksdb, const char *path, bool create, struct store **s, s
         OWNED char *spelled = spell_anew(path);
         return REAL(store_open_rocksdb)(spelled, create, s, e);
     }
-    *s = m->store = m->store != NULL ? m->store : store_create_memory();
+    bool is_removed = text_ends_with(path, "data/store") && access(path, F_OK) != 0;
+    *s = m->store = m->store != NULL && !is_removed ? m->store : store_create_memory();
     return disk_make_folder(&disk_real, path, e);
 }
 
@@ -171,10 +173,35 @@ WRAP(void, store_close, struct store *s)
     }
 }
 
+struct store *disks_copy_store(struct store *s)
+{
+    struct store *copy = store_create_memory();
+    OWNED_BATCH *batch = store_batch_create();
+    for (enum store_family f = 0; f < STORE_FAMILY_COUNT; f++) {
+        OWNED_ITERATOR *i = store_iterate(s, f, slice_of(""), slice_of(""));
+        for (struct slice key, value; store_next(i, &key, &value, NULL) == 1;) {
+            store_batch_put(batch, f, key, value);
+        }
+    }
+    int rc = copy->ops->write(copy, batch, true, NULL);
+    check(rc == 0);
+    return copy;
+}
+
+WRAP(int, store_copy, struct store *s, const char *path, struct error *e)
+{
+    struct machine *m = fiber_self()->process->machine;
+    if (s != m->store || !text_ends_with(path, BACKUP_FOLDER "/store")) {
+        return REAL(store_copy)(s, path, e);
+    }
+    m->saved_store = disks_copy_store(s);
+    return disk_make_folder(&disk_real, path, e);
+}
+
 /* A write that fails may be in the store all the same. */
 WRAP(int, store_write, struct store *s, const struct store_batch *b, bool sync, struct error *e)
 {
-    wait_for_disk();
+    disks_wait();
     int code = sync && one_in(2) ? take_failure() : 0;
     int rc = code == 0 || one_in(2) ? REAL(store_write)(s, b, sync, e) : 0;
     return code == 0 ? rc : error_set(e, code, "the store was told to fail");
@@ -185,7 +212,7 @@ WRAP(int, store_write, struct store *s, const struct store_batch *b, bool sync, 
 WRAP(int, fsync, int fd)
 {
     (void)fd;
-    wait_for_disk();
+    disks_wait();
     return 0;
 }
 
@@ -201,25 +228,25 @@ WRAP(int, syncfs, int fd)
 
 WRAP(int, link, const char *from, const char *to)
 {
-    wait_for_disk();
+    disks_wait();
     return REAL(link)(from, to);
 }
 
 WRAP(int, unlink, const char *path)
 {
-    wait_for_disk();
+    disks_wait();
     return REAL(unlink)(path);
 }
 
 WRAP(int, rename, const char *from, const char *to)
 {
-    wait_for_disk();
+    disks_wait();
     return REAL(rename)(from, to);
 }
 
 WRAP(int, renameat2, int from_fd, const char *from, int to_fd, const char *to, unsigned flags)
 {
-    wait_for_disk();
+    disks_wait();
     return REAL(renameat2)(from_fd, from, to_fd, to, flags);
 }
 

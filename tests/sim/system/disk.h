@@ -13,6 +13,10 @@
 /** @param on_write  called before each write to a store, sync, link, rename and removal. It may
  * freeze or kill the process */
 void disks_open(void (*on_write)(struct process *p));
+/** Such a write. It takes time. */
+void disks_wait(void);
+/** Returns a copy of a store in memory. */
+struct store *disks_copy_store(struct store *s);
 /** The process was killed. */
 void disks_crash(const struct process *p);
 

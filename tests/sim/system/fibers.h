@@ -17,9 +17,10 @@
 struct machine {
     char name[16];
     int64_t clock_ahead_us;
-    struct store *store; /**< NULL: its disk is new */
-    bool loses_power;    /**< with the next kill */
-    struct disks *disks; /**< what disks_equip has added; or NULL */
+    struct store *store;       /**< NULL: its disk is new */
+    struct store *saved_store; /**< what its last backup has of `store` */
+    bool loses_power;          /**< with the next kill */
+    struct disks *disks;       /**< what disks_equip has added; or NULL */
 };
 
 struct process {

@@ -31,15 +31,18 @@ WRAP(int, pthread_detach, pthread_t thread)
     return 0;
 }
 
-/* --- locks: the first byte has the state --- */
+/* --- locks: the first byte has the state, the second word the process that holds it --- */
 
 enum { FREE, TAKEN, WANTED };
 
+/* All processes share the static locks, and one may be killed while it holds such a lock. */
 WRAP(int, pthread_mutex_trylock, pthread_mutex_t *lock)
 {
-    if (*(char *)lock != FREE) {
+    const struct process **holder = (const struct process **)lock + 1;
+    if (*(char *)lock != FREE && (*holder)->state != PROCESS_DEAD) {
         return EBUSY;
     }
+    *holder = fiber_self()->process;
     *(char *)lock = TAKEN;
     fiber_self()->lock_count++;
     return 0;
