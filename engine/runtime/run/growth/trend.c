@@ -12,10 +12,15 @@ static const double least_gain[TREND_FIGURES] = {[TREND_ITEMS] = 100, [TREND_BYT
 static const double least_share[TREND_FIGURES] = {[TREND_ITEMS] = 0.005, [TREND_BYTES] = 0.05};
 /* Keys that come and go by chance vary by about the square root of their number. */
 #define CHANCE_DEVIATIONS 6
+/* A small gain varies likewise, so its pace must be higher by so many deviations. */
+#define PACE_DEVIATIONS 1.5
 
 /* A state levels off if the second half of a period adds less than this share of the first. */
 #define PACE_TO_NAME 0.8
 #define PACE_TO_STAY 0.6
+/* A fixed set of keys that fills first can hide new keys, so the last days are judged alone too. */
+#define LATE_DAYS 4
+#define LATE_PACE 0.9
 
 /* A state with a limit must grow for four times that long, by half, and faster than its input. */
 #define LIMITED_PARTS  4
@@ -79,10 +84,10 @@ static bool keeps_pace(const struct trend *t, enum trend_figure f, int64_t steps
     return gain(middle, last, f) * early >= share * gain(first, middle, f) * late;
 }
 
-/* The first day is left out, because a backlog or a snapshot may have filled the state. */
+/* The first third is left out, because a backlog or a snapshot may have filled the state. */
 static bool keeps_pace_for_long(const struct trend *t, enum trend_figure f, double share)
 {
-    int64_t days = (steps_of(t) / DAY_STEPS - 1) / 2 * 2;
+    int64_t days = steps_of(t) / DAY_STEPS / 3 * 2;
     return days < WINDOW_DAYS || keeps_pace(t, f, days * DAY_STEPS, share);
 }
 
@@ -119,12 +124,21 @@ static bool is_material(const struct trend *t, enum trend_figure f, double more)
            (f != TREND_ITEMS || more >= CHANCE_DEVIATIONS * sqrt(size));
 }
 
+/* Whether the last days have a gain that counts, at a pace that chance does not explain. */
+static bool goes_on(const struct trend *t, enum trend_figure f, int64_t days, double share)
+{
+    int64_t steps = days * DAY_STEPS;
+    double late = gain(before(t, steps / 2), newest(t), f);
+    double doubt = f == TREND_ITEMS && late > 0 ? PACE_DEVIATIONS / sqrt(late) : 0;
+    return is_material(t, f, gain(before(t, steps), newest(t), f)) &&
+           keeps_pace(t, f, steps, share + doubt);
+}
+
 static bool grows_unlimited(const struct trend *t, enum trend_figure f)
 {
     int64_t steps = WINDOW_DAYS * DAY_STEPS;
-    const struct trend_sample *first = before(t, steps);
-    return steps_of(t) >= steps && is_material(t, f, gain(first, newest(t), f)) &&
-           rises_daily(t, f) && is_new_high(t, f, first) && keeps_pace(t, f, steps, PACE_TO_NAME) &&
+    return steps_of(t) >= steps && rises_daily(t, f) && is_new_high(t, f, before(t, steps)) &&
+           (goes_on(t, f, WINDOW_DAYS, PACE_TO_NAME) || goes_on(t, f, LATE_DAYS, LATE_PACE)) &&
            keeps_pace_for_long(t, f, PACE_TO_NAME);
 }
 

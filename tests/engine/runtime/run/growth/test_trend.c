@@ -64,6 +64,11 @@ static double after_a_snapshot(double day)
     return day == 0 ? 5 : 1e6 + 5000 * day;
 }
 
+static double beside_a_fixed_set(double day)
+{
+    return 20000 * (1 - exp(-2 * day)) + 2000 * day;
+}
+
 static double weekday;
 
 static double on_workdays(double day)
@@ -98,6 +103,7 @@ static void a_state_without_a_bound_is_named_within_a_week(void **state)
     (void)state;
     assert_named_for_good((struct life){.entries = few_a_day}, 6, 7);
     assert_named_for_good((struct life){.entries = after_a_snapshot}, 6, 7);
+    assert_named_for_good((struct life){.entries = beside_a_fixed_set}, 6, 7);
     assert_named_for_good((struct life){.entries = under_a_daily_wave}, 6, 7);
     assert_named_for_good((struct life){.entries = from_day_100}, 101, 107);
     assert_named_for_good((struct life){.entries = three, .bytes = long_lists}, 6, 7);
@@ -127,15 +133,29 @@ static double emptied_on_fridays(double day)
 static uint64_t seed;
 static double open_keys;
 
-/* A thousand keys come each day, and each goes after a day, on average. */
-static double by_chance(double day)
+static double normal(void)
 {
     double noise = -6;
     for (int i = 0; i < 12; i++) {
         seed = seed * 6364136223846793005u + 1442695040888963407u;
         noise += (double)(seed >> 40) / (1 << 24);
     }
-    open_keys = day == 0 ? 0 : open_keys * 0.75 + 250 + noise * sqrt(500);
+    return noise;
+}
+
+/* A thousand keys come each day, and each goes after a day, on average. */
+static double by_chance(double day)
+{
+    open_keys = day == 0 ? 0 : open_keys * 0.75 + 250 + normal() * sqrt(500);
+    return open_keys;
+}
+
+/* Keys are drawn from a set of 5,000. */
+static double drawn(double day)
+{
+    double expected = (5000 - open_keys) / 4 / days_to_fill;
+    double more = fmax(round(expected + normal() * sqrt(expected)), 0);
+    open_keys = day == 0 ? 0 : fmin(open_keys + more, 5000);
     return open_keys;
 }
 
@@ -151,6 +171,8 @@ static void keys_that_level_off_or_come_and_go_are_not_named(void **state)
     for (uint64_t i = 1; i <= 100; i++) {
         seed = i;
         assert_never_named((struct life){.entries = by_chance});
+        days_to_fill = (double)(1 + i % 4);
+        assert_never_named((struct life){.entries = drawn});
     }
 }
 
@@ -173,7 +195,7 @@ static void a_state_that_stops_growing_is_cleared_for_good(void **state)
     for (size_t i = 0; i < sizeof courses / sizeof *courses; i++) {
         struct life l = live((struct life){.entries = courses[i]});
         assert_int_equal(l.times_named, 1);
-        assert_in_range(l.last_named, 20, 35);
+        assert_in_range(l.last_named, 20, courses[i] == fixed_set ? 50 : 35);
     }
 }
 
