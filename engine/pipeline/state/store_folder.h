@@ -31,8 +31,16 @@ int store_folder_sync_logs(const char *path, struct error *e);
 int store_folder_sync_log(const char *path, struct error *e);
 
 /** Move all that an open RocksDB has in its logs into its tables, so that the next opening has
- *  little to read. Nobody else may write meanwhile. @return as store_write */
+ *  little to read. What others write meanwhile may stay in the log. @return as store_write */
 int store_folder_settle(struct store *base, struct error *e);
+
+/**
+ * Settle a small store, merge each family's tables and empty the cache, so that it keeps only what
+ * is live. A large store is left alone: that would take long, and its own limits do the same often
+ * enough. So is a store whose disk is nearly full, because a merge needs room.
+ * @return as store_write
+ */
+int store_folder_tidy(struct store *base, struct error *e);
 
 /** Let an open RocksDB begin another log, so that store_copy links all that it has written. That
  *  works if STORE_META was written since its last flush. @return as store_write */

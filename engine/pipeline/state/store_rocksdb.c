@@ -23,6 +23,8 @@
 #define MEMTABLE_OVERHEAD 2
 /* An unusually large batch gives its memory back. */
 #define BATCH_BYTES_KEPT (16 * MIB)
+/* The next batch waits while a store is tidied. */
+#define TIDY_BYTES_MAX (32 * MIB)
 
 static const char *const names[STORE_HANDLE_COUNT] = {"default", "meta", "state",
                                                       "outbox",  "redo", "parts"};
@@ -348,6 +350,39 @@ int store_folder_settle(struct store *base, struct error *e)
         rocksdb_flush_cf(s->db, s->flush, s->handles[i], &text);
     }
     return rc == 0 ? store_result_of_write(s, text, e) : rc;
+}
+
+static bool is_small(struct rocksdb_store *s)
+{
+    LOCKED(&s->recent->lock);
+    uint64_t bytes = s->recent->pages->bytes + s->recent->older->bytes;
+    for (enum store_family f = 0; f < STORE_FAMILY_COUNT; f++) {
+        bytes += f == STORE_REDO ? 0 : store_table_bytes(s, f); /* settling empties REDO */
+    }
+    return bytes <= TIDY_BYTES_MAX;
+}
+
+/* The cache keeps the blocks of deleted tables until it is full. */
+static void empty_cache(struct rocksdb_store *s)
+{
+    LOCKED(&s->recent->lock); /* the recent changes set the capacity too */
+    size_t capacity = rocksdb_cache_get_capacity(s->cache);
+    rocksdb_cache_set_capacity(s->cache, 0);
+    rocksdb_cache_set_capacity(s->cache, capacity);
+}
+
+int store_folder_tidy(struct store *base, struct error *e)
+{
+    struct rocksdb_store *s = (struct rocksdb_store *)base;
+    if (!is_small(s) || !store_folder_has_room(s->path)) {
+        return 0;
+    }
+    int rc = store_folder_settle(base, e);
+    for (int i = 0; i < STORE_HANDLE_COUNT && rc == 0; i++) {
+        rocksdb_compact_range_cf(s->db, s->handles[i], NULL, 0, NULL, 0);
+    }
+    empty_cache(s);
+    return rc;
 }
 
 /* A flush begins a log at once, and goes on in the background. RocksDB takes the last log that is

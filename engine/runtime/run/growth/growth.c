@@ -10,10 +10,12 @@
 #include "base/text.h"
 #include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/stage.h"
+#include "pipeline/state/store_folder.h"
 #include "runtime/run/stats.h"
 
 #define FILE_NAME      "GROWTH"
-#define FILE_VERSION   1
+#define TIDY_STEPS     (7 * TREND_DAY_MS / TREND_STEP_MS)
+#define FILE_VERSION   2
 #define TRENDS_MAX     (LIMIT_STAGES_MAX + GROWTH_DISKS_MAX)
 #define FILE_BYTES_MAX (2 * TRENDS_MAX * sizeof(struct trend))
 
@@ -26,7 +28,7 @@ static bool is_watched(const struct job *job)
            mode->clock != MODE_CLOCK_VIRTUAL;
 }
 
-/* --- the trends, and their file: a hash of the rest, the version, step, records, the trends --- */
+/* --- the trends, and their file: a hash of the rest, the version, steps, records, trends --- */
 
 static struct trend *find_trend(const struct growth *g, uint64_t id)
 {
@@ -66,6 +68,7 @@ static void read_once(struct growth *g, const struct data_folder *data)
         return;
     }
     g->step = (int64_t)reader_u64(&in);
+    g->tidied_step = (int64_t)reader_u64(&in);
     g->records = g->saved_records = double_of_bits(reader_u64(&in));
     while (reader_left(&in) > 0 && !in.failed && g->count < TRENDS_MAX) {
         trend_decode(&in, add_trend(g, 0));
@@ -75,7 +78,8 @@ static void read_once(struct growth *g, const struct data_folder *data)
 /* The file is not synced: the hash shows what a power failure has left of it. */
 static void save(struct growth *g, const struct data_folder *data)
 {
-    const uint64_t head[] = {0, FILE_VERSION, (uint64_t)g->step, double_bits(g->records)};
+    const uint64_t head[] = {0, FILE_VERSION, (uint64_t)g->step, (uint64_t)g->tidied_step,
+                             double_bits(g->records)};
     OWNED_BUFFER file = {.max = FILE_BYTES_MAX};
     for (size_t i = 0; i < sizeof head / sizeof *head; i++) {
         (void)!bytes_add_u64(&file, head[i]);
@@ -367,6 +371,21 @@ static void sample_all(struct growth *g, const struct job *job, int64_t now_ms)
     }
 }
 
+/* A store that has failed here fails the next commit too, which knows what to do. */
+static void tidy_weekly(struct growth *g, struct store *store, int64_t step)
+{
+    struct error e;
+    if (g->tidied_step == 0 || step < g->tidied_step) {
+        g->tidied_step = step;
+    } else if (step - g->tidied_step >= TIDY_STEPS) {
+        g->tidied_step = step;
+        if (store_folder_tidy(store, &e) != 0) {
+            log_warn("the store could not be tidied: %s", e.message);
+        }
+        memory_give_back(&(int64_t){0});
+    }
+}
+
 void growth_note(struct growth *g, const struct driver *d, const struct epoch_report *report)
 {
     const struct job *job = d->job;
@@ -383,6 +402,7 @@ void growth_note(struct growth *g, const struct driver *d, const struct epoch_re
     if (g->step != 0 || !job_is_bounded(job)) {
         sample_all(g, job, d->last.clock_ms);
     }
+    tidy_weekly(g, job->data->store, step);
     g->step = step;
     save(g, job->data);
 }

@@ -1,7 +1,8 @@
 /*
  * Watches what grows: the size of each state, and the free space of each disk that the job writes
  * to. Every six hours of the job's clock, it measures them after a commit. Other commits cost an
- * addition and a comparison.
+ * addition and a comparison. Once a week it also tidies the store, whose logs and deleted entries
+ * would else pile up for months in a quiet job.
  *
  * The samples are in the file GROWTH of the data directory. Nothing here fails: if that file is
  * lost or damaged, the watch begins again.
@@ -24,6 +25,7 @@ struct growth {
     uint32_t capacity;
     bool is_read;
     int64_t step;         /**< of the last samples (trend_step_of); 0: there are none */
+    int64_t tidied_step;  /**< when the store was last tidied, or the watch began */
     double records;       /**< that the job has read, also in earlier runs */
     double saved_records; /**< as the file has it */
 };

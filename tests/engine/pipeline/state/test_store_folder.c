@@ -1,13 +1,15 @@
 /* Goal: a folder that RocksDB would mistake for an empty one is refused, one that is not there is
- * made only when asked for.
+ * made only when asked for. Settling and tidying lose nothing.
  * Method: files with the names that RocksDB gives its own, and a real store. */
 #include <string.h>
 #include <unistd.h>
 
 #include "base/disk.h"
+#include "base/hash.h"
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/state/store.h"
+#include "pipeline/state/store_database.h"
 #include "pipeline/state/store_folder.h"
 #include "testing.h"
 
@@ -170,10 +172,105 @@ static void a_store_that_has_settled_has_no_recent_changes(void **state)
     folder_remove(folder);
 }
 
+static uint64_t bytes_in(const char *path)
+{
+    uint64_t bytes = 0;
+    int rc = 0;
+    FOR_EACH_FILE (file, &disk_real, path, &rc, NULL) {
+        struct disk_entry entry;
+        bytes += disk_stat(&disk_real, file.path, &entry, NULL) == 0 ? entry.size : 0;
+    }
+    assert_int_equal(rc, 0);
+    return bytes;
+}
+
+#define VALUE_BYTES (16 * KIB)
+
+/* Put values that cannot be compressed, or remove them, for the keys from `first` to `end`. */
+static void change(struct store *store, enum store_family f, uint32_t first, uint32_t end,
+                   enum store_change how)
+{
+    static uint64_t value[VALUE_BYTES / sizeof(uint64_t)];
+    OWNED_BATCH *batch = store_batch_create();
+    for (uint32_t n = first; n < end; n++) {
+        const char key[] = {0, 1, 0, 0, (char)(n >> 8), (char)n};
+        for (size_t i = 0; i < sizeof value / sizeof *value; i++) {
+            value[i] = hash_bytes((uint64_t[]){n, i}, 2 * sizeof(uint64_t));
+        }
+        if (how == STORE_PUT) {
+            store_batch_put(batch, f, (struct slice){key, sizeof key},
+                            (struct slice){(char *)value, sizeof value});
+        } else {
+            store_batch_remove(batch, f, (struct slice){key, sizeof key});
+        }
+    }
+    assert_int_equal(store_write(store, batch, true, NULL), 0);
+}
+
+static size_t size_of_value(struct store *store, enum store_family f, uint8_t n)
+{
+    OWNED_BUFFER value = {.max = VALUE_BYTES};
+    (void)store_get(store, f, (struct slice){(char[]){0, 1, 0, 0, 0, (char)n}, 6}, &value, NULL);
+    return value.size;
+}
+
+static void a_store_that_was_tidied_has_only_what_is_live(void **state)
+{
+    struct fixture *x = *state;
+    const enum store_family families[] = {STORE_META, STORE_STATE, STORE_PARTS, STORE_OUTBOX};
+    struct store *store = NULL;
+    assert_int_equal(store_open_rocksdb(x->path, true, &store, NULL), 0);
+    if (!store_folder_has_room(x->path)) {
+        store_close(store);
+        skip();
+    }
+    for (size_t i = 0; i < 4; i++) {
+        change(store, families[i], 0, 64, STORE_PUT);
+    }
+    assert_int_equal(store_folder_settle(store, NULL), 0);
+    for (size_t i = 0; i < 4; i++) {
+        change(store, families[i], 2, 64, STORE_REMOVE);
+        change(store, families[i], 64, 65, STORE_PUT);
+    }
+    rocksdb_cache_t *cache = ((struct rocksdb_store *)store)->cache;
+    size_t capacity = rocksdb_cache_get_capacity(cache);
+    assert_int_equal(size_of_value(store, STORE_META, 0), VALUE_BYTES);
+    assert_true(bytes_in(x->path) > 2 * MIB && rocksdb_cache_get_usage(cache) > VALUE_BYTES);
+    assert_int_equal(store_folder_tidy(store, NULL), 0);
+    assert_true(rocksdb_cache_get_usage(cache) < VALUE_BYTES);
+    assert_true(rocksdb_cache_get_capacity(cache) >= capacity);
+    store_close(store);
+    assert_in_range(bytes_in(x->path), 4 * 3 * VALUE_BYTES, MIB / 2);
+
+    assert_int_equal(store_open_rocksdb(x->path, false, &store, NULL), 0);
+    for (size_t i = 0; i < 4; i++) {
+        for (uint8_t n = 0; n <= 64; n++) {
+            assert_int_equal(size_of_value(store, families[i], n),
+                             n < 2 || n == 64 ? VALUE_BYTES : 0);
+        }
+    }
+    store_close(store);
+}
+
+static void a_large_store_is_not_tidied(void **state)
+{
+    struct fixture *x = *state;
+    struct store *store = NULL;
+    assert_int_equal(store_open_rocksdb(x->path, true, &store, NULL), 0);
+    change(store, STORE_PARTS, 0, 40 * MIB / VALUE_BYTES, STORE_PUT);
+    assert_int_equal(store_folder_settle(store, NULL), 0);
+    change(store, STORE_PARTS, 0, 20 * MIB / VALUE_BYTES, STORE_REMOVE);
+    assert_int_equal(store_folder_tidy(store, NULL), 0);
+    store_close(store);
+    assert_true(bytes_in(x->path) > 40 * MIB);
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_store_that_has_settled_has_no_recent_changes),
+        TEST(a_store_that_was_tidied_has_only_what_is_live),
+        TEST(a_large_store_is_not_tidied),
         TEST(a_store_that_is_not_there_is_not_made_unasked),
         TEST(an_empty_folder_is_no_store),
         TEST(a_new_store_makes_the_folders_above_it),
