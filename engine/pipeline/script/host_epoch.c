@@ -15,6 +15,10 @@
 
 #define GLOBAL_SLOT 1 /* of a table without keys; the generated code knows it */
 
+#define WEEK_MS (INT64_C(7) * 24 * 3600 * 1000)
+/* The batch waits for a full collection. */
+#define TIDY_HEAP_BYTES_MAX (32 * MIB)
+
 /* --- tables --- */
 
 static void forget_slots(struct host *h, uint32_t stage)
@@ -133,10 +137,25 @@ static void clear_counts(struct host *h)
     reasons_clear(&c->reasons);
 }
 
+/* Keys that are gone stay in a table until it exceeds its budget, and old garbage stays until it
+ * has doubled the heap. In a quiet job, both would grow for months. */
+static void tidy(struct host *h)
+{
+    for (uint32_t i = 0; i < h->graph->stage_count; i++) {
+        table_forget_keys(&h->stages[i].table);
+        renew_table(h, i);
+    }
+    if (h->lua.heap.used <= TIDY_HEAP_BYTES_MAX) {
+        host_lua_collect(h);
+    }
+}
+
 void host_begin(struct host *h, const struct host_epoch *epoch)
 {
     bool is_kept = epoch->number > h->epoch.number &&
                    epoch->number - h->epoch.number == epoch->attempt - h->epoch.attempt;
+    bool is_new_week =
+        h->epoch.time_ms != 0 && h->epoch.time_ms / WEEK_MS != epoch->time_ms / WEEK_MS;
     h->epoch = *epoch;
     h->control.time_ms = (double)epoch->time_ms;
     bool is_virtual = epoch->latest_ms == WATERMARK_END;
@@ -144,6 +163,9 @@ void host_begin(struct host *h, const struct host_epoch *epoch)
     h->control.random[0] = epoch->seed;
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         begin_stage(h, i, is_kept);
+    }
+    if (is_new_week) {
+        tidy(h);
     }
     begin_times(h);
     for (uint32_t i = 0; i < h->graph->output_count; i++) {

@@ -383,6 +383,13 @@ void host_lua_check_captured(struct host *h, bool is_last)
     heap_lower(&h->lua.heap);
 }
 
+void host_lua_collect(struct host *h)
+{
+    heap_lift(&h->lua.heap);
+    lua_gc(h->lua.L, LUA_GCCOLLECT, 0);
+    heap_lower(&h->lua.heap);
+}
+
 void host_relieve_caches(struct host *h)
 {
     for (uint32_t i = 0; i < h->graph->splitter_count; i++) {
@@ -391,9 +398,7 @@ void host_relieve_caches(struct host *h)
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
         host_lua_forget(h, "forget_table", i);
     }
-    heap_lift(&h->lua.heap);
-    lua_gc(h->lua.L, LUA_GCCOLLECT, 0);
-    heap_lower(&h->lua.heap);
+    host_lua_collect(h);
 }
 
 static void push_function(struct host *h, int function)

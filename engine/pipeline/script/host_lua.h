@@ -32,6 +32,9 @@ void host_lua_forget(struct host *h, const char *function, uint32_t index);
  *  @param is_last  compare them now, however large they are */
 void host_lua_check_captured(struct host *h, bool is_last);
 
+/** Collect all garbage. */
+void host_lua_collect(struct host *h);
+
 /** Free cached strings and slots, and collect garbage. */
 void host_relieve_caches(struct host *h);
 

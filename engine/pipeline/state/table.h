@@ -5,7 +5,7 @@
  * Keys keep their slot from epoch to epoch, so that the loop's caches (Lua string -> slot, word
  * -> slot) stay right and a steady job allocates nothing; `touched` lists the slots that have a
  * value in this epoch. When the table has grown beyond its budget, table_clear() drops all keys
- * between two epochs and `generation` tells the caches.
+ * between two epochs and `generation` tells the caches. The worker also does so once a week.
  *
  *     keyset     key -> slot number
  *     slots      slot -> {num, kind, count}    read and written by the compiled loop

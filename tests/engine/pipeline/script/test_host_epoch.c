@@ -198,6 +198,56 @@ static void sets_have_the_values_of_committed_epochs(void **state)
     j->host_count = 2;
 }
 
+/* Let the next epoch begin just after a week has ended. An epoch of the world is a second. */
+static void pass_week(struct job_world *j)
+{
+    const uint64_t week = UINT64_C(7) * 24 * 3600;
+    j->epoch.number += week - j->epoch.number % week;
+}
+
+static void keys_that_are_gone_are_forgotten_once_a_week(void **state)
+{
+    struct job_world *j = *state;
+    job_make(j, counting);
+    const struct table *t = &j->hosts[0]->stages[0].table;
+    for (int week = 0; week < 3; week++) {
+        job_epoch(j, "[\"a\",\"b\",\"c\"]");
+        job_epoch(j, "[\"d\"]");
+        assert_int_equal(t->keys.count, 4);
+        pass_week(j);
+        job_epoch(j, "[\"c\",\"a\",\"c\"]");
+        assert_string_equal(job_rows(j, 0), "[\"a\",1]\n[\"c\",2]\n");
+        assert_int_equal(t->keys.count, 2);
+    }
+}
+
+/* @return whether the next epoch begins by freeing a table of 1 MiB that had become old */
+static bool frees_old_garbage(struct job_world *j)
+{
+    struct script_state *lua = &j->hosts[0]->lua;
+    lua_createtable(lua->L, MIB / 8, 0);
+    lua_gc(lua->L, LUA_GCCOLLECT, 0);
+    lua_pop(lua->L, 1);
+    size_t before = lua->heap.used;
+    job_epoch(j, "[]");
+    return lua->heap.used + MIB / 2 < before;
+}
+
+static void a_small_heap_is_collected_once_a_week(void **state)
+{
+    struct job_world *j = *state;
+    job_make(j, counting);
+    job_epoch(j, "[]");
+    assert_false(frees_old_garbage(j));
+    pass_week(j);
+    assert_true(frees_old_garbage(j));
+    assert_false(frees_old_garbage(j));
+    lua_createtable(j->hosts[0]->lua.L, 40 * MIB / 8, 0);
+    lua_setglobal(j->hosts[0]->lua.L, "large");
+    pass_week(j);
+    assert_false(frees_old_garbage(j));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, job_begin_test, job_end_test)
 
 TEST_SUITE()
@@ -210,6 +260,8 @@ TEST_SUITE()
         TEST(tables_beyond_their_budget_go_to_disk),
         TEST(a_table_that_has_outgrown_its_budget_begins_anew),
         TEST(columns_beyond_their_budget_go_with_the_keys),
+        TEST(keys_that_are_gone_are_forgotten_once_a_week),
+        TEST(a_small_heap_is_collected_once_a_week),
         TEST(a_value_that_cannot_be_kept_costs_its_key),
         TEST(a_value_of_a_set_is_sent_once),
         TEST(sets_have_the_values_of_committed_epochs),
