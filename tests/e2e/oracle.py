@@ -164,7 +164,7 @@ def check_word_count(place, out="out", input_folder="in"):
 
 # --- what may be left -----------------------------------------------------------------------------
 
-DATA_ENTRIES = {"LOCK", "EPOCHS", "store", "outbox", "spill", "dead_letters",
+DATA_ENTRIES = {"LOCK", "EPOCHS", "GROWTH", "store", "outbox", "spill", "dead_letters",
                 "received", "late", "past", "before-fresh"}
 
 
