@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from harness import check, check_equal
+from harness import check, check_equal, wait_until
 from syncing import Desk, counts
 from targets import Postgres, Redis
 
@@ -219,3 +219,35 @@ def test_a_table_that_the_job_may_not_read_is_told_apart(place, monkeypatch):
     report = json.loads(desk.ask("sync", "j", "--json", "--check").exits(1).out)[0]
     check("permission denied" in report["unread"], "{}", report)
     check_equal(target.rows(), desk.right, "the rows")
+
+
+@pytest.mark.parametrize("kind", [Table, Hash])
+def test_a_target_that_is_emptied_under_a_running_job_is_filled_again(place, kind):
+    target = kind(place)
+    desk = ServedDesk(place, target)
+    desk.change()
+    place.start("run", "j.lua")
+    wait_until(lambda: desk.ask("sync", "j", "--check").code == 0 and target.rows() == desk.right,
+               "the first rows are there")
+    target.sql("TRUNCATE t") if kind is Table else target.lose()
+    desk.change(20)
+    wait_until(lambda: target.rows() == desk.right, "all rows are back")
+
+
+def test_strings_of_an_output_with_a_longer_prefix_stay(place):
+    target = Strings(place)
+    desk = ServedDesk(place, target)
+    desk.save(OWNERS, target.options, "rows:" + target.to('type = "string"', "t[1]:copy:"))
+    desk.change().once()
+    target.put("stale", 1)
+    desk.sync()
+    check_equal(target.rows(), {**desk.right, **{f"copy:{k}": n for k, n in desk.right.items()}},
+                "the rows")
+
+
+def test_a_difference_shows_only_the_columns_that_the_output_writes(place):
+    target = Table(place)
+    desk = ServedDesk(place, target)
+    desk.once({"id": "a", "n": 1, "open": True})
+    target.sql("ALTER TABLE t ADD theirs text DEFAULT 'large'; UPDATE t SET v = 2")
+    check(b'in place of {"id":"a","v":2}' in desk.ask("sync", "j", "--check").exits(1).out, "the row")

@@ -69,6 +69,16 @@ def test_rows_stay_in_a_table_that_the_job_does_not_own(place, table, edition, p
     check_equal(desk.rows(), [(1, "ann")], "the table after --delete")
 
 
+def test_a_stopped_job_is_synced_however_its_script_was_named(place):
+    desk = Desk(place)
+    desk.add(ticket(1))
+    desk.ask("run", "--once", str(place / "j.lua")).exits(0)
+    desk.sql("DELETE FROM t")
+    desk.sync()
+    check_equal(desk.rows(), [(1, "ann")], "the table")
+    desk.once().says("nothing new").says_not("sync")
+
+
 def test_an_output_can_declare_that_it_owns_its_table(place):
     desk = Desk(place, table=TABLE + ", owns = true", edition=FIRST)
     desk.sql("CREATE TABLE t (id PRIMARY KEY, v); INSERT INTO t VALUES (9, 'x')")
@@ -97,6 +107,7 @@ def test_a_table_keeps_its_owner_after_a_loss(place, prepare, right, loss):
 def test_the_rows_of_another_job_or_output_stay(place):
     desk, right = three_tickets(place)
     other = (place / "j.lua").read_text().replace('"j"', '"k"').replace('"in"', '"other"')
+    other = other.replace('table = "t"', 'table = "T"')
     place.write("k.lua", other)
     place.write("other/1.json", json.dumps(ticket(7)) + "\n")
     desk.ask("run", "--once", "k.lua").exits(0)
@@ -222,6 +233,14 @@ def test_a_restore_leaves_no_stale_row(place):
     check_equal(desk.rows(), [(1, "ann")], "the table")
 
 
+def test_a_live_job_syncs_after_a_restore_although_a_source_is_empty(place):
+    (place / "none").mkdir()
+    desk = Desk(place, ':union(job:file_stream("none", { format = "json" }))' + TICKETS)
+    lose_two_batches(desk)
+    place.start("run", "j.lua")
+    wait_until(lambda: desk.rows() == [(1, "ann")], "the table is right")
+
+
 @pytest.mark.gate
 def test_the_first_edition_has_a_trouble_until_the_command_has_run(place):
     desk = Desk(place, edition=FIRST)
@@ -319,7 +338,142 @@ def test_a_fresh_start_deletes_nothing_unasked(place):
     shutil.rmtree(place / "in")
     (place / "in").mkdir()
     desk.once({"id": 2, "n": 2}, words=["--fresh", "--discard"]).says("--delete")
-    check_equal(desk.rows(), [(1, 1), (2, 2)], "the table")
+    desk.save(TOTALS + ":map_values(function(n) return n * 10 end)")
+    desk.once()
+    desk.sync()
+    check_equal(desk.rows(), [(1, 1), (2, 20)], "the table after further syncs")
+    desk.sync("--delete")
+    desk.sql("INSERT INTO t VALUES (9, 9)")
+    desk.sync()
+    check_equal(desk.rows(), [(2, 20)], "the table, which is all the job's again")
+
+
+def test_the_rows_of_a_state_that_was_reset_are_a_trouble(place):
+    desk = Desk(place, TOTALS + ':named("totals")')
+    desk.once({"id": 1, "n": 1})
+    desk.once({"id": 2, "n": 2}, words=["--reset-state", "totals"]).says("--delete")
+    check_equal(counts(desk.sync("--check", code=1)), {"same": 1, "extra": 1}, "the check")
+
+
+def close_hours(desk, hours):
+    for hour in hours:
+        desk.once({"id": 1, "t": T0 + hour * HOUR + 1, "n": 1})
+
+
+def test_a_restore_keeps_closed_windows_whose_input_is_gone(place):
+    desk = Desk(place, WINDOWS, BY_WINDOW)
+    close_hours(desk, [0, 1])
+    desk.ask("backup", "-q", "j", "saved").exits(0)
+    close_hours(desk, [2, 3, 4])
+    right = desk.rows()
+    for path in sorted((place / "in").iterdir())[2:]:
+        path.unlink()
+    desk.restore()
+    desk.ask("sync", "j", "--check").exits(3).says("restored from one")
+    desk.once()
+    desk.sync()
+    check_equal((desk.rows(), len(right)), (right, 5), "the table")
+
+
+def test_a_restore_leaves_the_windows_of_pushed_input_to_the_user(place):
+    desk = Desk(place, WINDOWS, BY_WINDOW)
+    place.write("j.lua", (place / "j.lua").read_text().replace('file_stream("in", ', "stdin("))
+
+    def push(*hours):
+        lines = "".join(json.dumps({"id": 1, "t": T0 + int(h * HOUR), "n": 1}) + "\n" for h in hours)
+        with open(place.write("pushed", lines), "rb") as pushed:
+            return desk.ask("run", "--once", "--keep-open", "j.lua", stdin=pushed).exits(0)
+    push(0)
+    desk.ask("backup", "-q", "j", "saved").exits(0)
+    push(0.5, 1, 2)
+    right = desk.rows()
+    desk.restore()
+    push().says("`tidemill sync j sqlite:t`")
+    check_equal((desk.rows(), len(right)), (right, 3), "the table")
+
+
+@pytest.mark.parametrize("chain,words", [
+    (WINDOWS.replace('emit = "update"', 'emit = "update", correct_for = "1d"'), []),
+    (WINDOWS, ["--reset-time", "clock"])], ids=["a longer correct_for", "--reset-time"])
+def test_closed_windows_stay_if_they_seem_open_again(place, chain, words):
+    def named(text):
+        return text.replace(':key_by("id")', ':named("clock"):key_by("id")')
+    desk = Desk(place, named(WINDOWS.replace('"update"', '"update", correct_for = "1m"')
+                             if not words else WINDOWS), BY_WINDOW)
+    close_hours(desk, range(6))
+    closed = set(desk.rows())
+    desk.save(named(chain), BY_WINDOW)
+    desk.once({"id": 2, "t": T0 + (1 if words else 6) * HOUR, "n": 1}, words=words)
+    desk.sync()
+    check_equal(closed - set(desk.rows()), set(), "the rows that are gone")
+
+
+def test_an_output_that_comes_back_loses_the_rows_withdrawn_meanwhile(place):
+    desk, right = three_tickets(place)
+    script = (place / "j.lua").read_text()
+    place.write("j.lua", script.replace('table = "t"', 'table = "typo"'))
+    desk.once(ticket(3, is_open=False))
+    place.write("j.lua", script)
+    desk.once()
+    check_equal(desk.rows(), right[:2], "the table")
+
+
+def test_an_edit_names_the_rows_that_it_leaves_in_a_table_of_others(place):
+    desk = Desk(place, TOTALS)
+    desk.sql("CREATE TABLE t (id PRIMARY KEY, v)")
+    desk.once({"id": 1, "n": 1}, {"id": 2, "n": 2})
+    desk.save(TOTALS + ":filter(function(_, n) return n > 1 end)")
+    desk.once().says("--delete").says_not("are not withdrawn")
+
+
+def test_tables_of_one_name_in_two_databases_are_not_shared(place):
+    desk = Desk(place)
+    desk.save(TICKETS, more=f'rows:to_sqlite {{ file = "b.db", table = "t", id = "b", {TABLE} }}')
+    desk.once(ticket(1))
+    desk.sql("INSERT INTO t VALUES (9, 'x')")
+    desk.sync()
+    check_equal(desk.rows(), [(1, "ann")], "the table")
+
+
+@pytest.mark.parametrize("edition", [FIRST, "tidemill.v2"])
+@pytest.mark.parametrize("is_running", [False, True])
+def test_a_table_that_somebody_empties_is_noticed(place, edition, is_running):
+    desk = Desk(place, edition=edition)
+    desk.once(ticket(1))
+    desk.once(ticket(1, is_open=False))
+    desk.once(ticket(2), ticket(3)).says_not("sync")  # the job itself had emptied it
+    job = stepping.start(place, "j.lua", at=None) if is_running else None
+    if job:
+        job.advance()
+    desk.sql("DELETE FROM t")
+    desk.add(ticket(4))
+    if job:
+        job.advance(2)
+        job.stop()
+    ended = desk.once()
+    if edition == FIRST:
+        ended.says("has lost rows. `tidemill sync j sqlite:t`")
+        desk.sync()
+    check_equal(desk.rows(), [(k, "ann") for k in (2, 3, 4)], "the table")
+
+
+def test_a_lost_table_of_windows_is_said_to_lack_the_closed_ones(place):
+    desk = Desk(place, WINDOWS, BY_WINDOW)
+    close_hours(desk, [0, 1])
+    desk.sql("DROP TABLE t")
+    desk.once().says("No sync brings back those of closed windows")
+
+
+def test_a_check_does_not_wait_for_a_target_that_is_down(place):
+    desk = Desk(place, table=TABLE + ', timeout = "1s"')
+    desk.once(ticket(1))
+    job = place.start("run", "j.lua")
+    wait_until(lambda: desk.ask("health", "j", "--results").code == 0, "the job runs")
+    with desk.locked():
+        desk.add(ticket(2))
+        job.wait_for_text("keeps trying")
+        check("locked" in desk.sync("--check", code=1)["failed"], "the reason")
+    wait_until(lambda: desk.ask("sync", "j", "--check").code == 0, "the target is back")
 
 
 def test_rows_that_a_full_backlog_has_dropped_are_a_trouble_until_a_sync(place):

@@ -36,13 +36,17 @@ const char *current_rows_obstacle(const struct job *job, uint32_t output)
     }
     const struct graph *g = job->graph;
     const struct output *o = job->outputs[output];
+    const struct remote *r = remote_of(job->outputs[output]);
     struct row_view *v = row_view_create(o->graph);
-    bool has_keys = v->effect == ROW_REPLACES && o->ops->remote != NULL;
+    bool has_keys = v->effect == ROW_REPLACES;
     row_view_destroy(v);
-    if (!has_keys) {
+    if (!has_keys && settings_flag(&o->graph->current, "keeps_last")) {
+        return "this kind of output gets only changes. Give it a new, empty target to get all rows";
+    }
+    if (!has_keys || r == NULL) {
         return "its target does not keep rows by key";
     }
-    if (((const struct remote *)o)->sync.output == NULL) {
+    if (r->sync.output == NULL) {
         return "it gets events or final results, which the job does not keep. With latest() before "
                "the output, the job keeps each key's last row from then on";
     }
@@ -169,7 +173,6 @@ static int prepare_rows(struct current_rows *c, const struct driver *d, struct e
     struct manifest m = remote_manifest(r, &c->epoch);
     m.name = buffer_slice(&settings);
     commit_open_rows(&d->commit, c->output, &reader);
-    c->row_count = reader.row_count;
     return outbox_prepare(&r->base, &m, &reader, &c->manifest, e);
 }
 

@@ -19,7 +19,6 @@ struct current_rows {
     struct sync_request request;
 
     struct buffer manifest; /**< out */
-    uint64_t row_count;     /**< out */
     struct error error;     /**< out */
 };
 

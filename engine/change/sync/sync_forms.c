@@ -1,26 +1,27 @@
 #include "change/sync/sync_forms.h"
 
-#include "base/min_max.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/output/row_view.h"
 
 #define HEAD_BYTES 16
-#define FORM_BYTES 32
-#define FILE_BYTES (HEAD_BYTES + LIMIT_OUTPUTS_MAX * FORM_BYTES)
+#define FORM_BYTES 48
+#define FILE_BYTES (HEAD_BYTES + 2 * LIMIT_OUTPUTS_MAX * FORM_BYTES)
 
 enum finals { FINALS_NONE, FINALS_WINDOWS, FINALS_ANY };
 
 struct sync_form {
     uint64_t target;
-    uint64_t steps;  /* the setting `form` */
-    uint64_t shape;  /* of the output's options */
-    uint64_t finals; /* the most that any script has had */
+    uint64_t steps; /* the setting `form` */
+    uint64_t shape; /* of the output's options */
+    uint64_t finals;
+    uint64_t open_ms;
+    uint64_t is_gone; /* the script has no such output */
 };
 
 static struct remote *synced_output(const struct job *job, uint32_t output)
 {
-    struct remote *r = (struct remote *)job->outputs[output];
-    return job->outputs[output]->ops->remote != NULL && r->sync.output != NULL ? r : NULL;
+    struct remote *r = remote_of(job->outputs[output]);
+    return r != NULL && r->sync.output != NULL ? r : NULL;
 }
 
 static struct sync_form form_of(const struct graph_output *g)
@@ -34,6 +35,7 @@ static struct sync_form form_of(const struct graph_output *g)
         .finals = finals == NULL                   ? FINALS_NONE
                   : strcmp(finals, "windows") == 0 ? FINALS_WINDOWS
                                                    : FINALS_ANY,
+        .open_ms = settings_count_or_zero(&g->current, "open_ms"),
     };
     row_view_destroy(v);
     return form;
@@ -55,14 +57,32 @@ static void read_file(const struct job *job, struct buffer *file)
     }
 }
 
+static struct sync_form form_at(const struct buffer *file, size_t at)
+{
+    struct reader in = reader_of((struct slice){file->data + at, FORM_BYTES});
+    struct sync_form form;
+    form.target = reader_u64(&in);
+    form.steps = reader_u64(&in);
+    form.shape = reader_u64(&in);
+    form.finals = reader_u64(&in);
+    form.open_ms = reader_u64(&in);
+    form.is_gone = reader_u64(&in);
+    return form;
+}
+
+/* A full file forgets the outputs that have been gone for longest. */
+static void add_form(struct buffer *file, const struct sync_form *f)
+{
+    const uint64_t fields[] = {f->target, f->steps, f->shape, f->finals, f->open_ms, f->is_gone};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+        (void)!bytes_add_u64(file, fields[i]);
+    }
+}
+
 static bool find_form(const struct buffer *file, uint64_t target, struct sync_form *form)
 {
     for (size_t at = HEAD_BYTES; at + FORM_BYTES <= file->size; at += FORM_BYTES) {
-        struct reader in = reader_of((struct slice){file->data + at, FORM_BYTES});
-        form->target = reader_u64(&in);
-        form->steps = reader_u64(&in);
-        form->shape = reader_u64(&in);
-        form->finals = reader_u64(&in);
+        *form = form_at(file, at);
         if (form->target == target) {
             return true;
         }
@@ -70,9 +90,10 @@ static bool find_form(const struct buffer *file, uint64_t target, struct sync_fo
     return false;
 }
 
-/* A new ledger gives its target all rows. Only reading the target back could do more. */
-static unsigned find_reason(const struct remote *r, const struct sync_form *now,
-                            const struct sync_form *before)
+/* A new ledger gives its target all rows. Only reading the target back could do more.
+ * @param is_comparable  the hashes cover the program's own functions, so they need one version */
+static unsigned find_reasons(const struct remote *r, const struct sync_form *now,
+                             const struct sync_form *before, bool is_comparable)
 {
     bool is_refreshed = r->base.graph->has_current_rows;
     if (before == NULL) {
@@ -80,10 +101,25 @@ static unsigned find_reason(const struct remote *r, const struct sync_form *now,
     }
     bool has_new_steps =
         now->steps != before->steps && (!is_refreshed || r->base.ops->remote->reader != NULL);
-    return has_new_steps || now->shape != before->shape ? SYNC_EDITED : 0;
+    bool is_edited = is_comparable && (has_new_steps || now->shape != before->shape);
+    bool has_fewer_finals = now->finals < before->finals ||
+                            (before->finals == FINALS_WINDOWS && now->open_ms > before->open_ms);
+    return (before->is_gone ? SYNC_RETURNED : 0u) | (is_edited ? SYNC_EDITED : 0u) |
+           (has_fewer_finals ? SYNC_FORGOT : 0u);
 }
 
-/* The hashes cover the program's own functions, so those of another version tell nothing. */
+static void add_gone(const struct buffer *old, struct buffer *new)
+{
+    for (size_t at = HEAD_BYTES; at + FORM_BYTES <= old->size; at += FORM_BYTES) {
+        struct sync_form form = form_at(old, at);
+        struct sync_form present;
+        form.is_gone = true;
+        if (!find_form(new, form.target, &present)) {
+            add_form(new, &form);
+        }
+    }
+}
+
 int sync_forms_review(const struct job *job, struct error *e)
 {
     OWNED_BUFFER old = {.max = FILE_BYTES};
@@ -101,14 +137,14 @@ int sync_forms_review(const struct job *job, struct error *e)
         struct sync_form before;
         struct sync_form now = form_of(r->base.graph);
         bool is_known = find_form(&old, now.target, &before);
-        if (old.size > 0 && (!is_known || bytes_get_u64(old.data + 8) == version)) {
-            rc = sync_notes_add(&r->sync, find_reason(r, &now, is_known ? &before : NULL), e);
+        if (old.size > 0) {
+            bool is_comparable = bytes_get_u64(old.data + 8) == version;
+            rc = sync_notes_add(&r->sync,
+                                find_reasons(r, &now, is_known ? &before : NULL, is_comparable), e);
         }
-        (void)!bytes_add_u64(&new, now.target);
-        (void)!bytes_add_u64(&new, now.steps);
-        (void)!bytes_add_u64(&new, now.shape);
-        (void)!bytes_add_u64(&new, is_known ? max_u64(before.finals, now.finals) : now.finals);
+        add_form(&new, &now);
     }
+    add_gone(&old, &new);
     bool is_needless = old.size == 0 ? new.size == HEAD_BYTES
                                      : slice_equal(buffer_slice(&old), buffer_slice(&new));
     if (rc != 0 || is_needless) {
@@ -120,11 +156,42 @@ int sync_forms_review(const struct job *job, struct error *e)
     return rc == 0 ? disk_replace(&job->data->disk, path, new.data, new.size, e) : rc;
 }
 
-bool sync_forms_had_finals(const struct job *job, uint32_t output)
+/* --- before the first batch --- */
+
+static bool follows_reset(const struct job *job, uint32_t id, bool *is_seen)
 {
-    OWNED_BUFFER file = {.max = FILE_BYTES};
-    struct sync_form now = form_of(&job->graph->outputs[output]);
-    struct sync_form stored;
-    read_file(job, &file);
-    return find_form(&file, now.target, &stored) && stored.finals > now.finals;
+    const struct graph_operator *o = &job->graph->operators[id];
+    if (is_seen[id]) {
+        return false;
+    }
+    is_seen[id] = true;
+    bool does =
+        o->role == ROLE_STAGE && job->states[graph_stage_of(job->graph, id)].outcome == STATE_RESET;
+    for (uint32_t i = 0; i < o->input_count && !does; i++) {
+        does = follows_reset(job, o->inputs[i], is_seen);
+    }
+    return does;
+}
+
+int sync_forms_note_changes(const struct job *job, struct error *e)
+{
+    bool takes_time_back = false;
+    for (uint32_t i = 0; i < LIMIT_EVENT_TIMES_MAX; i++) {
+        takes_time_back = takes_time_back || job->changes.resets[i] != NULL;
+    }
+    int rc = 0;
+    for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
+        struct remote *r = synced_output(job, i);
+        if (r == NULL) {
+            continue;
+        }
+        const struct graph_output *g = r->base.graph;
+        OWNED bool *is_seen = memory_zero(job->graph->operator_count + 1, sizeof *is_seen);
+        unsigned reasons =
+            (job->changes.has_graph && follows_reset(job, g->operator_id, is_seen) ? SYNC_FRESH
+                                                                                   : 0u) |
+            (takes_time_back && settings_text(&g->current, "finals") != NULL ? SYNC_FORGOT : 0u);
+        rc = sync_notes_add(&r->sync, reasons, e);
+    }
+    return rc;
 }

@@ -1,8 +1,11 @@
 /*
- * Notices the edits of a script that no ledger does: those after an output's last state.
+ * Notices the changes of a job after which an output needs a sync, or has forgotten rows. No ledger
+ * sees an edit after the last state, so each output's form is kept:
  *
- *     used/FORMS   store id u64, a hash of the program's version u64; then for each output with
- *                  current rows a struct sync_form, u64 each
+ *     used/FORMS   store id u64, a hash of the program's version u64; then a struct sync_form, u64
+ *                  each, for the outputs with current rows, and for the last that are gone
+ *
+ * The functions return 0, or a disk error.
  *
  * @thread the coordinator
  */
@@ -10,9 +13,9 @@
 
 #include "job/start/job.h"
 
-/** Compare the outputs with the last script's, note the syncs that are due, and keep their forms.
- *  The store has the job's script. @return 0, or a disk error */
-int sync_forms_review(const struct job *job, struct error *e);
+/** Before a script's first batch: note the states and watermarks that are reset. */
+int sync_forms_note_changes(const struct job *job, struct error *e);
 
-/** Whether an earlier script may have left final rows in the target that this one cannot have. */
-bool sync_forms_had_finals(const struct job *job, uint32_t output);
+/** Compare the outputs with the last script's, note the syncs that are due, and keep their forms.
+ *  The store has the job's script. */
+int sync_forms_review(const struct job *job, struct error *e);

@@ -14,9 +14,11 @@ struct sync_wish {
     bool deletes; /**< --delete */
 };
 
-/** Whether the job has read enough for a sync of these reasons (enum sync_reason).
- *  @param is_last  the input has ended */
-bool sync_plan_is_ripe(const struct driver *d, unsigned reasons, bool is_last);
+/** Whether a sync for these reasons (enum sync_reason) runs without a command. */
+bool sync_plan_is_automatic(const struct graph_output *g, unsigned reasons);
+
+/** Whether the job has read enough for it. */
+bool sync_plan_is_ripe(const struct driver *d, uint32_t output, unsigned reasons);
 
 /** @param wish  NULL: the sync runs by itself */
 struct sync_request sync_plan_request(const struct driver *d, uint32_t output, unsigned reasons,

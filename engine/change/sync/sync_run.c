@@ -103,24 +103,44 @@ static void answer(struct sync_run *s, const struct error *e)
     forget_client(s);
 }
 
+/* The caller holds the lock. @return the target's lane, if it has rows up to that batch */
+static const struct lane *find_busy_lane(const struct publisher *p, const char *target,
+                                         uint64_t batch)
+{
+    for (uint32_t i = 0; i < p->lane_count; i++) {
+        const struct lane *l = p->lanes[i];
+        if (l->remote != NULL && strcmp(l->remote->base.graph->target, target) == 0 &&
+            l->batches > 0 && l->first_epoch <= batch) {
+            return l;
+        }
+    }
+    return NULL;
+}
+
+/* Checks run on a schedule, so they must not pile up while a target is down. */
+static bool gives_up(const struct sync_run *s, struct publisher *p, struct asked *a, uint64_t batch)
+{
+    LOCKED(&p->lock);
+    const struct lane *l = s->client.wish.is_check ? find_busy_lane(p, a->target, batch) : NULL;
+    if (l == NULL || l->reason[0] == '\0') {
+        return false;
+    }
+    a->failed = memory_text(l->reason);
+    a->batch = 0;
+    return true;
+}
+
 /* @return NULL: the output's lane is past the sync. @owns the caller */
 static char *describe_wait(struct publisher *p, const struct asked *a)
 {
     LOCKED(&p->lock);
-    for (uint32_t i = 0; i < p->lane_count; i++) {
-        const struct lane *l = p->lanes[i];
-        if (l->remote == NULL || strcmp(l->remote->base.graph->target, a->target) != 0 ||
-            l->batches == 0 || l->first_epoch > a->batch) {
-            continue;
-        }
-        if (l->reason[0] != '\0') {
-            return text_format("waiting for %s: %s", a->target, l->reason);
-        }
-        uint64_t rows = l->remote->sync.compared_rows;
-        return rows == 0 ? text_format("%s: sending rows", a->target)
-                         : text_format("%s: %" PRIu64 " rows and keys compared", a->target, rows);
+    const struct lane *l = find_busy_lane(p, a->target, a->batch);
+    if (l == NULL || l->reason[0] != '\0') {
+        return l == NULL ? NULL : text_format("waiting for %s: %s", a->target, l->reason);
     }
-    return NULL;
+    uint64_t rows = l->remote->sync.compared_rows;
+    return rows == 0 ? text_format("%s: sending rows", a->target)
+                     : text_format("%s: %" PRIu64 " rows and keys compared", a->target, rows);
 }
 
 /* The control socket closes before this timer does, so a job that has ended answers nobody. */
@@ -135,7 +155,9 @@ static void on_timer(uv_timer_t *timer)
     bool is_committed = s->asked_count > 0 && s->next == s->asked_count;
     OWNED char *wait = s->base.is_busy ? memory_text("reading the job's rows") : NULL;
     for (uint32_t i = 0; i < s->next && wait == NULL && job->publisher_open; i++) {
-        wait = describe_wait(&job->publisher, &s->asked[i]);
+        struct asked *a = &s->asked[i];
+        bool is_over = a->batch == 0 || gives_up(s, &job->publisher, a, a->batch);
+        wait = is_over ? NULL : describe_wait(&job->publisher, a);
     }
     bool has_left = s->client.has_left != NULL && s->client.has_left(s->client.context);
     bool is_done = is_committed && wait == NULL && job->publisher_open && !s->base.is_alone;
@@ -200,7 +222,7 @@ static int choose_outputs(struct sync_run *s, const struct job *job, struct erro
 }
 
 /* @return the next output that the client has asked for, or NO_OUTPUT */
-static uint32_t next_asked(struct sync_run *s, const struct job *job)
+static uint32_t next_asked(struct sync_run *s, struct job *job)
 {
     struct error e;
     if (s->has_client && s->asked_count == 0 && choose_outputs(s, job, &e) != 0) {
@@ -209,10 +231,11 @@ static uint32_t next_asked(struct sync_run *s, const struct job *job)
     for (; s->next < s->asked_count; s->next++) {
         struct asked *a = &s->asked[s->next];
         uint32_t output = a->skipped == NULL ? find_target(job, a->target) : NO_OUTPUT;
-        if (output != NO_OUTPUT && current_rows_obstacle(job, output) == NULL) {
+        if (output == NO_OUTPUT || current_rows_obstacle(job, output) != NULL) {
+            a->failed = memory_text("the job was reloaded meanwhile");
+        } else if (!job->publisher_open || !gives_up(s, &job->publisher, a, UINT64_MAX)) {
             return output;
         }
-        a->failed = memory_text("the job was reloaded meanwhile");
     }
     return NO_OUTPUT;
 }
@@ -223,7 +246,7 @@ static uint32_t next_asked(struct sync_run *s, const struct job *job)
 static void tell(struct remote *r)
 {
     r->sync.is_told = true;
-    r->sync.told_reasons = r->sync.reasons & ~(unsigned)SYNC_LEFT_OVER;
+    r->sync.told_reasons = r->sync.reasons & SYNC_DUE;
     OWNED char *trouble = sync_notes_trouble(&r->sync);
     if (trouble != NULL) {
         log_warn("%s: %s", r->base.graph->label, trouble);
@@ -268,15 +291,16 @@ static void begin_reading(struct sync_run *s, uint32_t output, const struct sync
 static int commit_rows(struct sync_run *s, struct remote *remote, struct error *e)
 {
     struct current_rows *c = &s->rows;
-    bool is_needless = !c->request.is_asked && c->row_count == 0 && s->reasons == SYNC_EMPTY;
-    int rc = is_needless ? 0
-                         : edit_batch_commit_rows(&s->runner->now->driver, &remote->base,
-                                                  buffer_slice(&c->manifest), e);
+    bool forgets = c->request.has_forgotten && !c->request.is_check;
+    int rc = forgets ? sync_notes_add(&remote->sync, SYNC_FORGOT, e) : 0;
+    rc = rc == 0 ? edit_batch_commit_rows(&s->runner->now->driver, &remote->base,
+                                          buffer_slice(&c->manifest), e)
+                 : rc;
     if (rc != 0 || c->request.is_check) {
         return rc;
     }
     (void)FAILPOINT(sync_after_commit);
-    if (sync_notes_remove(&remote->sync, s->reasons, NULL) != 0) {
+    if (sync_notes_remove(&remote->sync, s->reasons & ~(unsigned)SYNC_FORGOT, NULL) != 0) {
         tell(remote); /* or the sync would run again and again */
     }
     return 0;
@@ -311,38 +335,51 @@ static int end_reading(struct sync_run *s, struct error *e)
 /* --- what comes next --- */
 
 /* @return the next output whose sync runs by itself, or NO_OUTPUT */
-static uint32_t next_due(const struct driver *d, bool is_last)
+static uint32_t next_due(const struct driver *d)
 {
-    const struct job *job = d->job;
+    struct job *job = d->job;
+    job->changes.awaits_end = false;
     for (uint32_t i = 0; i < job->output_count; i++) {
         struct remote *r = remote_at(job, i);
-        unsigned reasons = r == NULL ? 0 : r->sync.reasons & ~(unsigned)SYNC_LEFT_OVER;
+        unsigned reasons = r == NULL ? 0 : r->sync.reasons & SYNC_DUE;
         if (reasons == 0 || (r->sync.is_told && reasons == r->sync.told_reasons)) {
             continue;
         }
-        if (!settings_flag(&r->base.graph->current, "syncs") || reasons == SYNC_SKIPPED ||
+        if (!sync_plan_is_automatic(r->base.graph, reasons) ||
             current_rows_obstacle(job, i) != NULL) {
             tell(r);
-        } else if (sync_plan_is_ripe(d, reasons, is_last)) {
+        } else if (sync_plan_is_ripe(d, i, reasons)) {
             return i;
+        } else {
+            job->changes.awaits_end = true;
         }
     }
     return NO_OUTPUT;
 }
 
+/* job_changes.has_graph alone tells nothing: it is also set for another spelling of the path. */
+static bool is_edited(const struct job *job)
+{
+    const struct job_changes *c = &job->changes;
+    bool is = c->is_new_text || (c->has_graph && c->has_values) || c->dropped_count > 0;
+    for (uint32_t i = 0; c->has_graph && i < job->identities.count; i++) {
+        is = is || job->identities.items[i].is_new;
+    }
+    return is;
+}
+
 /* The store must have the states of the script that runs. */
 static bool lacks_first_batch(const struct job *job)
 {
-    const struct job_changes *c = &job->changes;
-    return c->has_graph || c->has_script || c->is_decided || job->data->last.number == 0;
+    return is_edited(job) || job->changes.is_decided || job->data->last.number == 0;
 }
 
 /* An edit is found after the script's first batch, which --once runs only if it has a reason. */
 static void ask_for_first_batch(struct job *job)
 {
     struct job_changes *c = &job->changes;
-    bool is_edited = (c->has_graph || c->has_script) && job->data->last.number > 0;
-    for (uint32_t i = 0; is_edited && i < job->output_count; i++) {
+    for (uint32_t i = 0; is_edited(job) && job->data->last.number > 0 && i < job->output_count;
+         i++) {
         const struct remote *r = remote_at(job, i);
         c->is_decided = c->is_decided || (r != NULL && r->sync.output != NULL &&
                                           settings_flag(&r->base.graph->current, "syncs"));
@@ -402,7 +439,18 @@ static int await_first_batch(struct sync_run *s)
     return s->base.is_alone ? SYNC_END_JOB : SYNC_GO_ON;
 }
 
-static int step(struct runner_sync *base, struct runner *r, bool is_last, struct error *e)
+static void note_changes(const struct runner *r)
+{
+    const struct job *job = &r->now->job;
+    struct error e;
+    if (job_publishes(job) && !r->data.in_memory && r->cluster == NULL &&
+        job->data->last.number > 0 && lacks_first_batch(job) &&
+        sync_forms_note_changes(job, &e) != 0) {
+        log_warn_once("forms", "the job cannot note which outputs need a sync: %s", e.message);
+    }
+}
+
+static int step(struct runner_sync *base, struct runner *r, struct error *e)
 {
     struct sync_run *s = (struct sync_run *)base;
     const struct driver *d = &r->now->driver;
@@ -416,6 +464,7 @@ static int step(struct runner_sync *base, struct runner *r, bool is_last, struct
     if (base->is_busy && end_reading(s, e) != 0) {
         return e->code;
     }
+    note_changes(r);
     base->is_wanted = s->has_client && (s->asked_count == 0 || s->next < s->asked_count);
     if (!job_publishes(d->job) || r->data.in_memory || r->cluster != NULL || !is_free(r)) {
         bool must_end = r->ending.stop_wanted || ending_has_fault(&r->ending);
@@ -428,7 +477,7 @@ static int step(struct runner_sync *base, struct runner *r, bool is_last, struct
     review_script(s);
     count_dropped(d->job);
     uint32_t asked = next_asked(s, d->job);
-    uint32_t output = asked != NO_OUTPUT || base->is_alone ? asked : next_due(d, is_last);
+    uint32_t output = asked != NO_OUTPUT || base->is_alone ? asked : next_due(d);
     base->is_wanted = output != NO_OUTPUT;
     if (output == NO_OUTPUT || d->ahead.state != AHEAD_NONE) {
         return base->is_alone ? SYNC_END_JOB : SYNC_GO_ON;

@@ -11,7 +11,8 @@
 static const char comparing[] =
     "SELECT s.n, f.* FROM (SELECT generate_subscripts($1::text[], 1) AS n, "
     "<s, |%[unnest($%i::text[])%] AS c%i>) s, LATERAL (SELECT " POSTGRES_KEY ", CASE WHEN " DIFFERS
-    " THEN to_json(t.*) END FROM %t t WHERE <k AND |t.%n::%b = s.c%i> LIMIT 1) f";
+    " THEN (SELECT to_json(w.*) FROM (SELECT <w, |t.%n>) w) END"
+    " FROM %t t WHERE <k AND |t.%n::%b = s.c%i> LIMIT 1) f";
 
 static void list_arrays(const struct read_back_rows *r, struct texts *arrays)
 {

@@ -77,24 +77,35 @@ static int learn_word_max(struct redis_output *o, struct error *e)
     return rc;
 }
 
-/* A hash or a sorted set is gone when it is empty, or its ttl has passed. Strings are not counted,
- * since that needs a scan of all keys. */
-static int check_key(struct redis_output *o, const struct mark *found, struct error *e)
+/* A hash or a sorted set is gone when it is empty. Strings would need a scan of all keys. */
+static int find_key(struct remote *r, enum remote_content *content, struct error *e)
 {
-    struct remote *r = &o->database.remote;
     const struct settings *settings = &r->base.graph->settings;
     const char *kind = settings_text(settings, "type");
     const char *type = "";
-    if (r->sync.output == NULL || (kind != NULL && strcmp(kind, "string") == 0)) {
-        return 0;
-    }
-    int rc = inquire(o, WORDS("TYPE", settings_text(settings, "key")), &type, e);
-    bool is_missing = strcmp(type, "none") == 0;
-    if (rc == 0 && found->epoch == 0) {
-        return remote_note_made(r, is_missing, e);
-    }
-    bool expires = settings_count_or_zero(settings, "ttl") > 0;
-    return rc == 0 && is_missing && !expires ? remote_note_lost(r, found, SYNC_EMPTY, e) : rc;
+    bool is_one_key = kind == NULL || strcmp(kind, "string") != 0;
+    int rc = is_one_key ? inquire((struct redis_output *)r,
+                                  WORDS("TYPE", settings_text(settings, "key")), &type, e)
+                        : 0;
+    *content = *type == '\0'               ? CONTENT_UNKNOWN
+               : strcmp(type, "none") == 0 ? CONTENT_NONE
+                                           : CONTENT_SOME;
+    return rc;
+}
+
+/* A key with a ttl may be gone by right. */
+static int look(struct remote *r, enum remote_content *content, struct error *e)
+{
+    bool expires = settings_count_or_zero(&r->base.graph->settings, "ttl") > 0;
+    return expires ? 0 : find_key(r, content, e);
+}
+
+static int note_made(struct remote *r, const struct mark *found, struct error *e)
+{
+    enum remote_content content = CONTENT_UNKNOWN;
+    int rc = r->sync.output != NULL && found->epoch == 0 ? find_key(r, &content, e) : 0;
+    return rc == 0 && content != CONTENT_UNKNOWN ? remote_note_made(r, content == CONTENT_NONE, e)
+                                                 : rc;
 }
 
 static int connect_to(struct remote *r, struct mark *found, struct error *e)
@@ -106,7 +117,7 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     rc = rc == 0 ? check_persistence(o, e) : rc;
     rc = rc == 0 ? check_memory(o, e) : rc;
     rc = rc == 0 ? learn_word_max(o, e) : rc;
-    rc = rc == 0 ? check_key(o, found, e) : rc;
+    rc = rc == 0 ? note_made(r, found, e) : rc;
     return database_connected(&o->database, found, rc);
 }
 
@@ -135,6 +146,7 @@ static const struct remote_ops server = {
     .read_mark = read_mark,
     .swap_mark = multi_swap_mark,
     .takes_many = true,
+    .look = look,
     .reader = &redis_reader,
 };
 

@@ -127,7 +127,7 @@ struct scanning {
 
     struct sync_comparison *comparison;
     int64_t open_from_ms;
-    struct texts *marks;
+    struct texts *marks; /* that were found; or the prefixes of names to leave out */
 };
 
 static bool take_page(void *context, const struct redis_reply *reply)
@@ -191,8 +191,44 @@ static bool is_open(struct slice name, int64_t open_from_ms)
            end == text + name.size;
 }
 
+static int take_mark(struct scanning *s, struct slice name)
+{
+    name = slice_after(name, strlen(MARK_PREFIX));
+    texts_add(s->marks, memory_copy(name.data, name.size));
+    return 0;
+}
+
+static int list_marks(struct remote *r, struct texts *names, struct error *e)
+{
+    struct scanning s = {take_mark, .marks = names};
+    return scan_strings(((struct redis_output *)r)->client, MARK_PREFIX, &s, e);
+}
+
+/* The strings of an output with the prefix "user:count:" are not those of one with "user:". */
+static int list_longer_prefixes(struct remote *r, const char *key, struct texts *prefixes,
+                                struct error *e)
+{
+    OWNED_TEXTS marks = {0};
+    OWNED char *ours = text_format("/redis:%s", key);
+    int rc = list_marks(r, &marks, e);
+    for (uint32_t i = 0; i < marks.count; i++) {
+        const char *at = strstr(marks.items[i], ours);
+        size_t more = at == NULL ? 0 : strcspn(at + strlen(ours), "/");
+        if (more > 0) {
+            texts_add(prefixes, memory_copy(at + strlen("/redis:"), strlen(key) + more));
+        }
+    }
+    return rc;
+}
+
 static int take_name(struct scanning *s, struct slice name)
 {
+    for (uint32_t i = 0; s->marks != NULL && i < s->marks->count; i++) {
+        size_t size = strlen(s->marks->items[i]);
+        if (name.size >= size && memcmp(name.data, s->marks->items[i], size) == 0) {
+            return 0;
+        }
+    }
     return sync_comparison_take_key(s->comparison, name, !is_open(name, s->open_from_ms),
                                     &s->error);
 }
@@ -205,23 +241,13 @@ static int list_keys(struct remote *r, int64_t open_from_ms, struct sync_compari
     const char *type = settings_text(&r->base.graph->settings, "type");
     struct scanning s = {take_name, 2, .comparison = c, .open_from_ms = open_from_ms};
     if (type != NULL && strcmp(type, "string") == 0) {
-        return scan_strings(client, key, &s, e);
+        OWNED_TEXTS others = {0};
+        s.marks = &others;
+        int rc = list_longer_prefixes(r, key, &others, e);
+        return rc == 0 ? scan_strings(client, key, &s, e) : rc;
     }
     const char *verb = type != NULL && strcmp(type, "zset") == 0 ? "ZSCAN" : "HSCAN";
     return scan(client, WORDS(verb, key, NULL, "COUNT", "4096"), &s, e);
-}
-
-static int take_mark(struct scanning *s, struct slice name)
-{
-    name = slice_after(name, strlen(MARK_PREFIX));
-    texts_add(s->marks, memory_copy(name.data, name.size));
-    return 0;
-}
-
-static int list_marks(struct remote *r, struct texts *names, struct error *e)
-{
-    struct scanning s = {take_mark, .marks = names};
-    return scan_strings(((struct redis_output *)r)->client, MARK_PREFIX, &s, e);
 }
 
 /* --- deleting --- */

@@ -108,7 +108,7 @@ bool driver_cuts_by_time(const struct driver *d)
 
 int driver_needs_empty_epoch(const struct driver *d, struct error *e)
 {
-    if (job_has_hidden_rows(d->job) || d->job->changes.is_decided ||
+    if (job_has_hidden_rows(d->job) || d->job->changes.is_decided || d->job->changes.awaits_end ||
         input_wants_commit(&d->input)) {
         return 1;
     }

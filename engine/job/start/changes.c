@@ -11,6 +11,7 @@
 #include "job/start/script_link.h"
 #include "job/start/state_report.h"
 #include "job/start/versions.h"
+#include "pipeline/output/remote.h"
 #include "pipeline/stage/changes/ledger_note.h"
 
 #define WARNINGS_BYTES_MAX (256 * KIB)
@@ -102,6 +103,14 @@ static const struct identity *find_derived(const struct identity_set *set,
     return NULL;
 }
 
+/* Of the others, some have no keys, and some cannot be read back. */
+static bool is_synced(const struct graph_output *g)
+{
+    const struct output_ops *ops = output_ops_of(g);
+    return settings_flag(&g->current, "syncs") && ops->remote != NULL &&
+           ops->remote->reader != NULL;
+}
+
 /* Only its derived state knows which rows a target has. Say what it means if that comes or goes. */
 static void describe_target(const struct job *job, const struct identity *i, const char *prefix,
                             struct buffer *into)
@@ -113,7 +122,15 @@ static void describe_target(const struct job *job, const struct identity *i, con
     }
     const struct identity *was = find_derived(before, b);
     const struct identity *is = find_derived(&job->identities, i);
-    if (is != NULL && is->is_new && job->states[is->index].outcome != STATE_FOLLOWS) {
+    bool gets_all = is != NULL && is->is_new && job->states[is->index].outcome != STATE_FOLLOWS;
+    if (is_synced(&job->graph->outputs[i->index])) {
+        if (gets_all || (is == NULL && was != NULL)) {
+            ADD_LINE(into,
+                     "%s%s: gets all current rows, by a sync. That deletes other rows only if the "
+                     "output owns its target",
+                     prefix, i->identity);
+        }
+    } else if (gets_all) {
         ADD_LINE(into,
                  "%s%s: gets all current rows, and from then on their withdrawals. Other rows that "
                  "it got before are not withdrawn; a new, empty target gets only the current ones",

@@ -113,6 +113,7 @@ struct job_changes {
     bool is_adopted;            /**< the data directory belonged to another script */
     bool is_withdrawn;          /**< the script is refused, because of shuns_withdrawn */
     bool is_decided;            /**< an override waits for a commit, and so forces a commit */
+    bool awaits_end;            /**< a sync waits for the last epoch, so commit an empty one too */
     const struct override
         *resets[LIMIT_EVENT_TIMES_MAX]; /**< --reset-time, by event time; or NULL */
     uint16_t dropped[LIMIT_STAGES_MAX]; /**< numbers of states */

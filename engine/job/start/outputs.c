@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "base/tree.h"
+#include "pipeline/data/doubts.h"
 #include "pipeline/output/files/waiting.h"
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote.h"
@@ -256,9 +257,18 @@ static int note_restored(struct job *job, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
-        struct remote *r = (struct remote *)job->outputs[i];
-        if (job->outputs[i]->ops->remote != NULL && !r->has_marks) {
-            rc = sync_notes_add(&r->sync, SYNC_RESTORED, e);
+        struct remote *r = remote_of(job->outputs[i]);
+        const struct graph_output *g = job->outputs[i]->graph;
+        if (r == NULL || r->has_marks) {
+            continue;
+        }
+        rc = sync_notes_add(&r->sync, SYNC_RESTORED, e);
+        if (r->sync.output == NULL && settings_flag(&g->current, "keeps_last")) {
+            doubts_note(g->label,
+                        "%s: the target keeps the messages that it got after the backup, until "
+                        "their rows change again, and no sync can correct them. To get the right "
+                        "rows, give the output a new, empty target",
+                        g->label);
         }
     }
     return rc;

@@ -202,7 +202,16 @@ static int check_mark(struct remote *r, struct error *e)
     struct mark_bounds ours = bounds_of(r);
     bool is_refused = verdict != MARK_GOOD && verdict != MARK_UNUSED &&
                       find_override(r) == OVERRIDE_COUNT && !is_inherited(r);
-    return is_refused ? mark_refuse(&r->mark, &ours, r->base.graph->target, e) : 0;
+    const char *target = r->base.graph->target;
+    int rc = is_refused ? mark_refuse(&r->mark, &ours, target, e) : 0;
+    if (rc != 0 && r->sync.output != NULL && (verdict == MARK_MISSING || verdict == MARK_BEHIND)) {
+        OWNED char *text = memory_text(e->message);
+        OWNED char *job = text_shell_word(r->base.env->job_name);
+        OWNED char *word = text_shell_word(target);
+        error_set(e, rc, "%s. `tidemill sync %s --publish-again %s` gives it all current rows",
+                  text, job, word);
+    }
+    return rc;
 }
 
 static void report_replacement(const struct remote *r, enum override_kind override, uint64_t epoch)
@@ -259,16 +268,48 @@ int remote_note_made(struct remote *r, bool is_made, struct error *e)
     return sync_notes_put_made(&r->sync, is_made, e) == 0 ? 0 : (e->code = MILL_EDOWN);
 }
 
-/* An empty target may be right. Only a sync can tell, so it counts only where one runs by itself.
- */
-int remote_note_lost(struct remote *r, const struct mark *found, enum sync_reason reason,
-                     struct error *e)
+int remote_note_lost(struct remote *r, const struct mark *found, struct error *e)
 {
-    bool counts = reason == SYNC_LOST || settings_flag(&r->base.graph->current, "syncs");
-    if (!counts || found->epoch == 0 || r->sync.is_sending) {
+    const struct graph_output *g = r->base.graph;
+    if (found->epoch == 0 || r->sync.output == NULL) {
         return 0;
     }
-    return sync_notes_add(&r->sync, reason, e) == 0 ? 0 : (e->code = MILL_EDOWN);
+    if (settings_text(&g->current, "finals") != NULL) {
+        OWNED char *topic = text_format("%s has lost final rows", g->target);
+        doubts_note(topic,
+                    "%s: %s has lost its rows. No sync brings back those of closed windows or "
+                    "expired keys. Take them from a backup of the target, or start over with "
+                    "--fresh if all input is still there",
+                    g->label, g->target);
+    }
+    return r->sync.is_sending || sync_notes_add(&r->sync, SYNC_LOST, e) == 0
+               ? 0
+               : (e->code = MILL_EDOWN);
+}
+
+/* @param was_full  the job has left rows there, so an empty target has lost them */
+static int look_for_rows(struct remote *r, bool was_full, struct error *e)
+{
+    const struct remote_ops *ops = r->base.ops->remote;
+    enum remote_content content = CONTENT_UNKNOWN;
+    if (r->sync.output == NULL || ops->look == NULL || r->shared != NULL) {
+        return 0;
+    }
+    int rc = ops->look(r, &content, e);
+    rc = rc == 0 && was_full && content == CONTENT_NONE ? remote_note_lost(r, &r->mark, e) : rc;
+    if (rc == 0 && sync_notes_put_full(&r->sync, content == CONTENT_SOME, e) != 0) {
+        return e->code = MILL_EDOWN;
+    }
+    return rc;
+}
+
+void remote_note_content(struct remote *r)
+{
+    struct error e;
+    if (r->is_connected && look_for_rows(r, false, &e) != 0) {
+        (void)sync_notes_put_full(&r->sync, false, NULL);
+        remote_leave(r);
+    }
 }
 
 /* Note why the target may not have the job's rows, once it has the job's mark. */
@@ -352,7 +393,11 @@ static int ensure_connected(struct remote *r, struct error *e)
     r->has_made = false;
     r->mark = (struct mark){0};
     int rc = r->base.ops->remote->connect(r, &r->mark, e);
+    /* A batch that was not confirmed may have emptied the target. A needless sync does no harm,
+     * but a needless trouble does. */
+    bool is_sure = r->mark.epoch <= r->published || settings_flag(&r->base.graph->current, "syncs");
     rc = rc == 0 && r->has_marks ? claim(r, e) : rc;
+    rc = rc == 0 ? look_for_rows(r, r->sync.is_full && is_sure, e) : rc;
     if (rc == 0) {
         r->was_reached = true;
         drop_overrides(r);
@@ -450,9 +495,11 @@ static int send_rest(struct remote *r, const struct publication *p, struct error
         }
         p = p->next;
     }
-    int rc = r->base.ops->remote->send(r, p, rows_in_target(r, p->manifest), e);
+    int rc = r->sync.is_full && !r->sync.is_sending ? look_for_rows(r, true, e) : 0;
+    rc = rc == 0 ? r->base.ops->remote->send(r, p, rows_in_target(r, p->manifest), e) : rc;
     if (rc == 0) {
         r->mark = remote_mark_after(r, last, MARK_ALL_ROWS);
+        remote_note_content(r);
     }
     return rc;
 }

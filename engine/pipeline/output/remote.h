@@ -42,6 +42,8 @@ struct sync_reader;
  *     MILL_EREJECTED  the target does not take these rows. The message will name --skip-epoch
  *     others          end the job, or fail a reload, with their exit code
  */
+enum remote_content { CONTENT_UNKNOWN, CONTENT_NONE, CONTENT_SOME };
+
 struct remote_ops {
     /** Connect, check that the target fits the script, and read its mark. Must not disturb another
      *  store that uses the target. @param found  all zero; stays so if there is no mark */
@@ -68,6 +70,8 @@ struct remote_ops {
     /** `send` takes the manifests of publication.next too, in as few transactions as it can. After
      *  a failure, the list may begin and end elsewhere. */
     bool takes_many;
+    /** Find out cheaply whether the target has rows. May be NULL. @param content  out */
+    int (*look)(struct remote *r, enum remote_content *content, struct error *e);
     /** Reads the target back for a sync, and needs read_mark. NULL: a sync sends all rows. */
     const struct sync_reader *reader;
 };
@@ -146,10 +150,10 @@ int remote_note_used(const struct remote *r, bool has_rows, struct error *e);
 /** Call this before the job creates its target, or first writes to one that has rows.
  *  @return 0, MILL_EDOWN */
 int remote_note_made(struct remote *r, bool is_made, struct error *e);
-/** Call this if the target is gone, or has no rows, although it has a mark.
- *  @param reason  SYNC_LOST or SYNC_EMPTY  @return 0, MILL_EDOWN */
-int remote_note_lost(struct remote *r, const struct mark *found, enum sync_reason reason,
-                     struct error *e);
+/** Call this if the target is gone, although it has a mark. @return 0, MILL_EDOWN */
+int remote_note_lost(struct remote *r, const struct mark *found, struct error *e);
+/** After the job has changed its target: note whether that has rows. A failure disconnects. */
+void remote_note_content(struct remote *r);
 
 /** Returns the mark of a target that has the first `rows` rows of a manifest (or MARK_ALL_ROWS). */
 struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows);

@@ -249,11 +249,11 @@ static bool step_retry(struct runner *r)
 }
 
 /* @return whether the job goes on at once */
-static bool step_sync(struct runner *r, bool is_last)
+static bool step_sync(struct runner *r)
 {
     struct error e;
     struct runner_sync *s = r->options.sync;
-    int turn = s == NULL ? SYNC_GO_ON : s->step(s, r, is_last, &e);
+    int turn = s == NULL ? SYNC_GO_ON : s->step(s, r, &e);
     if (turn < 0) {
         runner_fail_job(r, &e);
     } else if (turn == SYNC_WAIT) {
@@ -269,7 +269,7 @@ void runner_begin_next_epoch(struct runner *r)
     struct error e;
     r->waits_to_begin = false;
     control_server_explain(r->control, runner_explain_wait);
-    if (runner_is_syncing(r) && !step_sync(r, false)) {
+    if (runner_is_syncing(r) && !step_sync(r)) {
         return;
     }
     rejects_print_due(&r->now->driver.commit.rejects, r->begun_us);
@@ -283,7 +283,7 @@ void runner_begin_next_epoch(struct runner *r)
     if (runner_is_held(r) && !hold(r)) {
         return;
     }
-    if (!runner_poll_cluster(r) || !step_sync(r, false)) {
+    if (!runner_poll_cluster(r) || !step_sync(r)) {
         return;
     }
     publishing_say_behind(&r->publishing, r->now->driver.last.number);
@@ -303,9 +303,7 @@ void runner_begin_next_epoch(struct runner *r)
     if (rc < 0) {
         runner_fail_epoch(r, &e);
     } else if (rc == 0) {
-        if (step_sync(r, true)) {
-            runner_finish(r, RUNNER_FINISHED);
-        }
+        runner_finish(r, RUNNER_FINISHED);
     } else {
         runner_hurry(r);
         events_started(&r->now->events, &r->now->driver.epoch);

@@ -50,8 +50,8 @@ struct runner_sync {
     bool is_wanted; /**< it wants a turn, even if the job is paused */
     bool is_busy; /**< it reads the store: no epoch begins, no state is edited, no script takes over
                    */
-    /** @param is_last  the input has ended  @return an enum runner_sync_turn, or an error */
-    int (*step)(struct runner_sync *s, struct runner *r, bool is_last, struct error *e);
+    /** @return an enum runner_sync_turn, or an error */
+    int (*step)(struct runner_sync *s, struct runner *r, struct error *e);
 };
 
 struct runner_options {

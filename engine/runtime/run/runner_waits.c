@@ -105,5 +105,7 @@ const char *runner_explain_wait(void *runner, const char *method)
     if (is_taking_over(r) && r->publishing.pauses_functions && r->publishing.running_count > 0) {
         return "an output to finish the batch that it is writing";
     }
-    return driver_is_between_epochs(&r->now->driver) ? NULL : "the job's current batch to end";
+    bool is_past = strcmp(method, "sync") == 0 && !runner_wants_sync(r);
+    return is_past || driver_is_between_epochs(&r->now->driver) ? NULL
+                                                                : "the job's current batch to end";
 }

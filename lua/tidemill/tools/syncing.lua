@@ -29,6 +29,10 @@ end
 ---@return table? outputs, string? err, integer? code
 local function ask_stopped(options, request)
    stopped_job.enter(options)
+   if options.check and engine.real_path(options.data .. "/waiting") then
+      return nil, "this is a backup, or was restored from one, and its first start changes the "
+         .. "targets. Start the job, or run the sync without --check", 3
+   end
    local launch, plan, code = stopped_job.prepare(options, true)
    if not launch then return nil, plan --[[@as string]], code --[[@as integer]] end
    if plan.cluster then

@@ -178,3 +178,21 @@ def test_a_fresh_start_deletes_the_rows_that_the_server_no_longer_has(place):
     db, job = restore_tickets(place)
     job.run("--fresh", "--discard").exits(0)
     check_tickets(place, db)
+
+
+def test_a_restore_takes_back_the_windows_of_rows_that_are_gone(place):
+    db = Database("CREATE TABLE t (id int PRIMARY KEY, shop text, at timestamptz);"
+                  "INSERT INTO t VALUES (1, 'a', '2024-05-01 10:00Z')")
+    job = FollowerV2(place, db, """db:table("t"):event_time("at"):map_keys("shop")
+       :tumbling("1h", { emit = "update" }):count():to_sqlite { file = "a.db", table = "hours",
+          key = { "shop", "window_start" }, value = "n", create = true }""")
+    job.run("--keep-open").exits(0)
+    place.run("backup", "-q", "job", "saved").exits(0)
+    db.run("INSERT INTO t VALUES (2, 'b', '2024-05-01 10:30Z')")
+    job.run("--keep-open").exits(0)
+    db.wait_until_free()
+    db.run("DELETE FROM t WHERE id = 2")
+    place.run("restore", "saved", "job", "--publish-again").exits(0)
+    job.run("--keep-open").exits(0)
+    with contextlib.closing(sqlite3.connect(place / "a.db")) as target:
+        check_equal(list(target.execute("SELECT shop, n FROM hours")), [("a", 1)], "the rows")

@@ -27,6 +27,12 @@ it("rows are final if windows close, keys expire or events join them", function(
    assert.equal("windows", described("updated()", BY_WINDOW).finals)
 end)
 
+it("windows only add rows, unless a step may take one back", function()
+   assert.is_true(described("updated()", BY_WINDOW).only_adds)
+   assert.is_false(described("updated():top_keys(1)", BY_WINDOW).only_adds)
+   assert.is_false(described("updated():filter(f)", BY_WINDOW).only_adds)
+end)
+
 it("a union of windows is open only as long as all of them are", function()
    assert.equal(3600000, described("counts()", BY_WINDOW).open_ms)
    assert.equal(0, described("counts():union(updated())", BY_WINDOW).open_ms)

@@ -51,6 +51,7 @@ struct sql_output {
     struct database database;
     const struct dialect *dialect;
     struct row_search search;
+    bool has_table; /**< when the output last looked */
     /** By line of the setting `times`: the column had numbers when the output connected. */
     bool has_numbers[LIMIT_TABLE_COLUMNS_MAX];
     /** Used while the table accepts no row. A job outside a cluster uses only the first entry. */

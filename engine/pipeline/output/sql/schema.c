@@ -180,7 +180,7 @@ int schema_provide(struct sql_output *o, struct columns *c, struct error *e)
         return 0;
     }
     struct remote *r = &o->database.remote;
-    int rc = c->has_table ? 0 : remote_note_lost(r, &r->mark, SYNC_LOST, e);
+    int rc = c->has_table ? 0 : remote_note_lost(r, &r->mark, e);
     rc = rc == 0 && !settings_flag(c->settings, "create") ? ask_for(o, c, &changes, e) : rc;
     /* A table that replaces a lost one has the same writers, and so the same owner. */
     bool is_first = !c->has_table && r->mark.epoch == 0 && r->published == 0;
@@ -256,23 +256,10 @@ int schema_check_statements(struct sql_output *o, const struct columns *c, bool 
     return rc == 0 ? 0 : error_prefix(e, "no row can be deleted: ");
 }
 
-/* A role that may not read the table has no sync either. */
-static int find_loss(struct sql_output *o, const struct columns *c, enum sync_reason *loss,
-                     struct error *e)
-{
-    OWNED_TEXTS found = {0};
-    OWNED char *query = statement_build(c, "SELECT 1 FROM %t LIMIT 1");
-    int rc = c->has_table ? o->dialect->run(o, query, NULL, 0, &found, e) : 0;
-    *loss = !c->has_table ? SYNC_LOST : rc == 0 && found.count == 0 ? SYNC_EMPTY : 0;
-    return rc == MILL_EIO ? 0 : database_judge_error(&o->database, rc, e);
-}
-
-static int check_table(struct sql_output *o, struct columns *c, enum sync_reason *loss,
-                       struct error *e)
+static int check_table(struct sql_output *o, struct columns *c, struct error *e)
 {
     memset(o->has_numbers, 0, sizeof o->has_numbers);
     int rc = schema_read(o, c, "", e);
-    rc = rc == 0 && o->database.remote.sync.output != NULL ? find_loss(o, c, loss, e) : rc;
     rc = rc == 0 ? find_numbers(o, c, e) : rc;
     rc = rc == 0 && c->is_closed ? schema_provide(o, c, e) : rc;
     if (rc == 0 && !c->has_table && !settings_flag(c->settings, "create")) {
@@ -283,11 +270,12 @@ static int check_table(struct sql_output *o, struct columns *c, enum sync_reason
     return rc == 0 && c->has_table ? try_insert(o, c, e) : rc;
 }
 
-int schema_check(struct sql_output *o, enum sync_reason *loss, struct error *e)
+int schema_check(struct sql_output *o, bool *has_table, struct error *e)
 {
     struct columns c;
     columns_init(&c, &graph_of(o)->settings);
-    int rc = check_table(o, &c, loss, e);
+    int rc = check_table(o, &c, e);
+    *has_table = c.has_table;
     columns_deinit(&c);
     rc = rc == 0 ? provide_ours(o, "tidemill_marks", MARKS, e) : rc;
     return rc == 0 ? provide_ours(o, "tidemill_refused", REFUSED, e) : rc;

@@ -8,8 +8,8 @@
 
 /** After connecting: provide tidemill_marks and tidemill_refused, and check all that can be known
  *  of the output's table without rows.
- *  @param loss  out: set if the output has current rows, and the table is missing or empty */
-int schema_check(struct sql_output *o, enum sync_reason *loss, struct error *e);
+ *  @param has_table  out */
+int schema_check(struct sql_output *o, bool *has_table, struct error *e);
 
 /**
  * Whether the table takes the output's statements, whatever their rows are.

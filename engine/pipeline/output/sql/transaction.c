@@ -35,12 +35,25 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
 {
     struct sql_output *o = (struct sql_output *)r;
     int rc = database_judge_error(&o->database, o->dialect->connect(o, e), e);
-    enum sync_reason loss = 0;
-    rc = rc == 0 ? schema_check(o, &loss, e) : rc;
-    r->has_made = r->has_made || loss == SYNC_LOST;
+    rc = rc == 0 ? schema_check(o, &o->has_table, e) : rc;
+    r->has_made = r->has_made || (rc == 0 && !o->has_table);
     rc = rc == 0 ? read_mark(o, found, e) : rc;
-    rc = rc == 0 && loss != 0 ? remote_note_lost(r, found, loss, e) : rc;
+    rc = rc == 0 && !o->has_table ? remote_note_lost(r, found, e) : rc;
     return database_connected(&o->database, found, rc);
+}
+
+/* The job may not read the table, or it is gone, which the next transaction finds out. */
+static int look(struct remote *r, enum remote_content *content, struct error *e)
+{
+    struct sql_output *o = (struct sql_output *)r;
+    struct columns c;
+    OWNED_TEXTS found = {0};
+    columns_init(&c, &r->base.graph->settings);
+    OWNED char *query = statement_build(&c, "SELECT 1 FROM %t LIMIT 1");
+    columns_deinit(&c);
+    int rc = o->has_table ? o->dialect->run(o, query, NULL, 0, &found, e) : MILL_EIO;
+    *content = rc != 0 ? CONTENT_UNKNOWN : found.count > 0 ? CONTENT_SOME : CONTENT_NONE;
+    return rc == MILL_EIO || rc == MILL_EREJECTED ? 0 : database_judge_error(&o->database, rc, e);
 }
 
 static int read_mark_again(struct remote *r, struct mark *found, struct error *e)
@@ -396,6 +409,7 @@ static int write_rows(struct transaction *t, const struct publication *p, const 
     int rc = schema_read(o, &t->columns, written, e);
     rc = rc == 0 && t->is_first && t->columns.key_count > 0 ? note_used(t, written, e) : rc;
     rc = rc == 0 ? write_epochs(t, p, e) : rc;
+    o->has_table = t->columns.has_table;
     OWNED char *now = columns_written(&t->columns);
     columns_deinit(&t->columns);
     if (rc == 0 && strcmp(now, written) != 0) {
@@ -475,5 +489,6 @@ const struct remote_ops transaction_ops = {
     .read_mark = read_mark_again,
     .swap_mark = swap_mark,
     .takes_many = true,
+    .look = look,
     .reader = &read_back_reader,
 };

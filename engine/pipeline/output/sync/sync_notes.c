@@ -68,11 +68,25 @@ static void read_reasons(struct sync_notes *n, const struct output *o)
     }
 }
 
+static bool has_address(const struct sync_notes *n, const char *ending)
+{
+    char bytes[sizeof n->address];
+    return read_note(n, ending, bytes, sizeof bytes) && bytes_get_u64(bytes) == n->address;
+}
+
+static int put_address(const struct sync_notes *n, const char *ending, bool has, struct error *e)
+{
+    char bytes[sizeof n->address];
+    bytes_put_u64(bytes, n->address);
+    return write_note(n, ending, (struct slice){bytes, has ? sizeof bytes : 0}, e);
+}
+
 void sync_notes_open(struct sync_notes *n, const struct output *o, uint64_t address)
 {
     if (sync_applies(o->graph)) {
         n->address = address;
         read_reasons(n, o);
+        n->is_full = has_address(n, "full");
     }
 }
 
@@ -86,7 +100,7 @@ static int write_reasons(struct sync_notes *n, unsigned reasons, struct error *e
     int rc = write_note(n, "due", (struct slice){bytes, is_empty ? 0 : sizeof bytes}, e);
     if (rc == 0) {
         n->reasons = reasons;
-        n->is_told = n->is_told && (reasons & ~(unsigned)SYNC_LEFT_OVER) != 0;
+        n->is_told = n->is_told && (reasons & SYNC_DUE) != 0;
     }
     return rc;
 }
@@ -128,19 +142,20 @@ int sync_notes_remove(struct sync_notes *n, unsigned reasons, struct error *e)
 
 bool sync_notes_is_made(const struct sync_notes *n)
 {
-    char bytes[sizeof n->address];
-    return n->output != NULL && read_note(n, "made", bytes, sizeof bytes) &&
-           bytes_get_u64(bytes) == n->address;
+    return n->output != NULL && has_address(n, "made");
 }
 
 int sync_notes_put_made(const struct sync_notes *n, bool is_made, struct error *e)
 {
-    if (n->output == NULL || is_made == sync_notes_is_made(n)) {
-        return 0;
-    }
-    char bytes[sizeof n->address];
-    bytes_put_u64(bytes, n->address);
-    return write_note(n, "made", (struct slice){bytes, is_made ? sizeof bytes : 0}, e);
+    bool is_known = n->output == NULL || is_made == sync_notes_is_made(n);
+    return is_known ? 0 : put_address(n, "made", is_made, e);
+}
+
+int sync_notes_put_full(struct sync_notes *n, bool is_full, struct error *e)
+{
+    bool is_known = is_full == n->is_full;
+    n->is_full = is_full;
+    return is_known ? 0 : put_address(n, "full", is_full, e);
 }
 
 static const char *first_cause(unsigned reasons)
@@ -150,12 +165,13 @@ static const char *first_cause(unsigned reasons)
         const char *text;
     } causes[] = {
         {SYNC_RESTORED, "the job or the target comes from a backup"},
-        {SYNC_FRESH, "it has rows from another data directory"},
-        {SYNC_LOST | SYNC_EMPTY, "it has lost rows"},
+        {SYNC_FRESH, "it has rows from another data directory, or of a state that was reset"},
+        {SYNC_LOST, "it has lost rows"},
         {SYNC_SKIPPED, "rows that waited for it were dropped"},
         {SYNC_NEW, "the output is new, and gets a row only when that changes"},
         {SYNC_EDITED, "the output, or a step such as map_values before it, was edited, and a row "
                       "keeps its old form until it changes"},
+        {SYNC_RETURNED, "the output was missing from an earlier script"},
     };
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
         if ((causes[i].reasons & reasons) != 0) {

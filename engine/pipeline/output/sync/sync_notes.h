@@ -4,6 +4,7 @@
  *
  *     used/HASH.due    store id u64, reasons u32, sync_notes.dropped_rows u64
  *     used/HASH.made   address u64: the job has created the target at this address
+ *     used/HASH.full   address u64: the target had rows when the job last wrote there
  *
  * graph_output.current describes an output of changing rows:
  *
@@ -12,6 +13,9 @@
  *     owns       "yes", "no", or "if made"; missing: the script does not say
  *     finals     rows that leave the job and stay in the target: "windows", "any"; missing: none
  *     open_ms    with "windows": a window is final so long after it has closed
+ *     keeps_last the target keeps each key's last message
+ *     only_adds  with "windows": no row is ever withdrawn
+ *     of_pushed  a source gets its input from senders, which do not repeat it
  *     of_snapshots   each of its sources begins with all rows of its tables
  *
  * @thread any
@@ -25,18 +29,21 @@
 /** These bits are stored. */
 enum sync_reason {
     SYNC_RESTORED = 1 << 0, /**< the job or the target comes from a backup */
-    SYNC_FRESH = 1 << 1,    /**< another store has written the target's rows */
+    SYNC_FRESH = 1 << 1,    /**< another store, or a state that was reset, has written its rows */
     SYNC_LOST = 1 << 2,     /**< the target has lost rows */
-    SYNC_EMPTY = 1 << 3,    /**< it has no rows, which is wrong only if the job has some */
+    SYNC_FORGOT = 1 << 3,   /**< it may have rightful rows of the job that the job has forgotten */
     SYNC_NEW = 1 << 4,      /**< the output is younger than its rows */
     SYNC_EDITED = 1 << 5,
     SYNC_SKIPPED = 1 << 6,   /**< waiting rows were dropped or given up; they may fail again */
     SYNC_HAS_EXTRA = 1 << 7, /**< a sync has left rows that the job does not have */
-    SYNC_UNREAD = 1 << 8     /**< a sync could not look for such rows */
+    SYNC_UNREAD = 1 << 8,    /**< a sync could not look for such rows */
+    SYNC_RETURNED = 1 << 9   /**< the job has run without the output for a while */
 };
 
 /** The reasons that another sync without options would not remove. */
 #define SYNC_LEFT_OVER (SYNC_HAS_EXTRA | SYNC_UNREAD)
+/** The reasons for which a sync is due. */
+#define SYNC_DUE (~(unsigned)(SYNC_LEFT_OVER | SYNC_FORGOT))
 
 /** A member of a remote output. All zero: the output has no current rows, or no keys. */
 struct sync_notes {
@@ -44,6 +51,7 @@ struct sync_notes {
     uint64_t address;
     atomic_uint reasons;
     uint64_t dropped_rows;          /**< those of the backlog's count that have become a reason */
+    bool is_full;                   /**< as in the note; for the publishing thread */
     atomic_bool is_told;            /**< the user must act, so the reasons are a trouble */
     unsigned told_reasons;          /**< for the coordinator */
     bool is_sending;                /**< the publishing thread is in a sync */
@@ -64,6 +72,8 @@ int sync_notes_add_skipped(const struct output_env *env, const char *target, str
 /** Note whether the target is one that the job has created. @return 0, or a disk error */
 int sync_notes_put_made(const struct sync_notes *n, bool is_made, struct error *e);
 bool sync_notes_is_made(const struct sync_notes *n);
+/** Note whether the target has rows. @return 0, or a disk error. @thread publishing */
+int sync_notes_put_full(struct sync_notes *n, bool is_full, struct error *e);
 
 /** Returns why the target may be wrong, and the command that mends it; NULL: the user has nothing
  *  to do. @owns the caller */

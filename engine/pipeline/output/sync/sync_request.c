@@ -1,5 +1,6 @@
 #include "pipeline/output/sync/sync_request.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,13 +9,35 @@
 
 #define SETTING_NAME "sync request"
 
-enum { FLAG_CHECK = 1, FLAG_SUSPECTS = 2, FLAG_ASKED = 4 };
+enum { FLAG_CHECK = 1, FLAG_SUSPECTS = 2, FLAG_ASKED = 4, FLAG_FORGOTTEN = 8 };
+
+/* Returns a target's name in lower case, after a dot, and without quotes. @owns the caller */
+static char *plain_name(const char *target)
+{
+    char *name = memory_zero(strlen(target) + 2, 1);
+    size_t size = 0;
+    name[size++] = '.';
+    for (const char *at = target + strcspn(target, ":"); *at != '\0' && *at != '/'; at++) {
+        if (*at != '"' && (*at != ':' || size > 1)) {
+            name[size++] = (char)tolower((unsigned char)*at);
+        }
+    }
+    return name;
+}
+
+bool sync_targets_may_be_one(const char *a, const char *b)
+{
+    OWNED char *left = plain_name(a);
+    OWNED char *right = plain_name(b);
+    return strncmp(a, b, strcspn(a, ":") + 1) == 0 &&
+           (text_ends_with(left, right) || text_ends_with(right, left));
+}
 
 int sync_request_encode(const struct sync_request *q, const struct settings *of_output,
                         struct buffer *into)
 {
     int flags = (q->is_check ? FLAG_CHECK : 0) | (q->suspects ? FLAG_SUSPECTS : 0) |
-                (q->is_asked ? FLAG_ASKED : 0);
+                (q->is_asked ? FLAG_ASKED : 0) | (q->has_forgotten ? FLAG_FORGOTTEN : 0);
     OWNED char *text = text_format("%d %d %" PRId64, flags, (int)q->extra, q->open_from_ms);
     OWNED_ARENA arena = {0};
     struct settings all =
@@ -44,6 +67,7 @@ bool sync_request_find(const struct manifest *m, struct sync_request *q)
         .is_asked = (flags & FLAG_ASKED) != 0,
         .extra = extra < SYNC_EXTRA_COUNT ? (enum sync_extra)extra : SYNC_EXTRA_UNOWNED,
         .open_from_ms = strtoll(at, NULL, 10),
+        .has_forgotten = (flags & FLAG_FORGOTTEN) != 0,
     };
     return true;
 }

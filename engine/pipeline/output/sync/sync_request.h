@@ -18,7 +18,7 @@ enum sync_extra {
     SYNC_EXTRA_SHARED,   /**< another output of the job writes there */
     SYNC_EXTRA_FAILED,   /**< a function has failed for some of the job's rows */
     SYNC_EXTRA_UNSURE,   /**< the job has forgotten rows that it may have written */
-    SYNC_EXTRA_IF_ALONE, /**< they are deleted, unless another job has a mark for the target */
+    SYNC_EXTRA_IF_ALONE, /**< they are deleted, unless the target has another's mark too */
     SYNC_EXTRA_DELETED,
     SYNC_EXTRA_COUNT
 };
@@ -30,7 +30,12 @@ struct sync_request {
     enum sync_extra extra;
     /** A row that the job does not have may be final, unless its window begins then or later. */
     int64_t open_from_ms;
+    bool has_forgotten; /**< SYNC_FORGOT holds, until a sync finds no extra row or deletes them */
 };
+
+/** Whether two targets, "KIND:NAME" or "KIND:NAME/ID", may be one if they are on one server. A
+ *  table's name may differ in case, and in whether it has a schema. */
+bool sync_targets_may_be_one(const char *a, const char *b);
 
 /** Append an output's settings with the request. @return 0, MILL_ELIMIT */
 int sync_request_encode(const struct sync_request *q, const struct settings *of_output,

@@ -75,10 +75,17 @@ static int note_left_over(const struct sync *s, struct error *e)
     bool has_extra = s->counts.extra > s->deleted && s->request.extra != SYNC_EXTRA_FOREIGN &&
                      s->request.extra != SYNC_EXTRA_SHARED;
     bool is_unread = s->unread != NULL && !s->request.is_asked;
-    if (s->request.is_check || !s->request.suspects) {
+    bool has_seen_all = s->unread == NULL && s->request.open_from_ms != SYNC_ANY_FINAL;
+    if (s->request.is_check) {
         return 0;
     }
-    return sync_notes_add(notes, has_extra ? SYNC_HAS_EXTRA : is_unread ? SYNC_UNREAD : 0, e);
+    unsigned left = has_extra ? SYNC_HAS_EXTRA : is_unread ? SYNC_UNREAD : 0;
+    int rc = s->request.suspects ? sync_notes_add(notes, left, e) : 0;
+    if (rc != 0 || !s->request.has_forgotten) {
+        return rc;
+    }
+    return has_seen_all && s->counts.extra == s->deleted ? sync_notes_remove(notes, SYNC_FORGOT, e)
+                                                         : sync_notes_add(notes, SYNC_FORGOT, e);
 }
 
 static void log_outcome(const struct sync *s)
@@ -110,18 +117,7 @@ static bool is_lasting(int rc)
     return rc == MILL_EIO || rc == MILL_EREJECTED || rc == MILL_EINVAL || rc == MILL_ELIMIT;
 }
 
-/* A mark is named "JOB/TARGET", where TARGET may end with "/ID". */
-static bool marks_same_place(const char *mark, const char *target)
-{
-    OWNED char *place = text_format("/%.*s", (int)strcspn(target, "/"), target);
-    const char *at = strstr(mark, place);
-    if (at == NULL) {
-        return false;
-    }
-    char next = at[strlen(place)];
-    return next == '\0' || next == '/';
-}
-
+/* A mark is named "JOB/TARGET". */
 static int settle_ownership(struct sync *s, struct error *e)
 {
     struct remote *r = s->remote;
@@ -131,8 +127,9 @@ static int settle_ownership(struct sync *s, struct error *e)
     OWNED_TEXTS marks = {0};
     int rc = r->base.ops->remote->reader->list_marks(r, &marks, e);
     for (uint32_t i = 0; i < marks.count; i++) {
-        if (strcmp(marks.items[i], r->name) != 0 &&
-            marks_same_place(marks.items[i], r->base.graph->target)) {
+        const char *slash = strchr(marks.items[i], '/');
+        if (slash != NULL && strcmp(marks.items[i], r->name) != 0 &&
+            sync_targets_may_be_one(slash + 1, r->base.graph->target)) {
             s->request.extra = SYNC_EXTRA_UNOWNED;
         }
     }
@@ -278,7 +275,8 @@ static int run_sync(struct sync *s, struct error *e)
         return rc;
     }
     /* The rows are out, so these errors must not have them sent again. */
-    (void)sync_notes_remove(&r->sync, SYNC_LOST | SYNC_EMPTY, NULL);
+    (void)sync_notes_remove(&r->sync, SYNC_LOST, NULL);
+    remote_note_content(r);
     if (s->refused > 0) {
         (void)write_report(s, NULL);
     }

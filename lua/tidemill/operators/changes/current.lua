@@ -56,14 +56,25 @@ local function form_of(output, rows, hash_of_steps)
       { target.key_of or false, target.computes or false })
 end
 
---- Whether each source begins with all rows of its tables.
 ---@param output table
----@return boolean
-local function is_of_snapshots(output)
+---@return boolean of_snapshots each source begins with all rows of its tables
+---@return boolean of_pushed a source cannot get its input again
+local function describe_sources(output)
+   local of_snapshots, of_pushed = true, false
    for _, node in ipairs(nodes_before(output, function(n) return n.source end)) do
-      if node.source and not rooms.can(node.source).takes_snapshots then return false end
+      if node.source and not rooms.can(node.source).takes_snapshots then
+         of_snapshots, of_pushed = false, of_pushed or node.is_received or false
+      end
    end
-   return true
+   return of_snapshots, of_pushed
+end
+
+---@param output table
+---@param changes table
+---@return boolean
+local function only_adds(output, changes)
+   local keeps_keys = changes.is_plain and not output.target_rows.reads_value
+   return keeps_keys and changes.never_go and not changes.dropped_by or false
 end
 
 --- Let an output describe its current rows when the job is planned.
@@ -74,11 +85,14 @@ function M.note(output, rows)
    local owns = ({ [true] = "yes", [false] = "no" })[output.owns_target]
    function output.describe_current(hash_of_steps)
       local finals = finals_of(output, rows)
+      local of_snapshots, of_pushed = describe_sources(output)
       return {
          form = form_of(output, rows, hash_of_steps), syncs = syncs,
          owns = owns or syncs and "if made" or nil,
          finals = finals, open_ms = finals == "windows" and open_ms_of(output, rows) or nil,
-         of_snapshots = is_of_snapshots(output),
+         keeps_last = output.target_rows.keeps_last or nil,
+         only_adds = only_adds(output, rows.changes),
+         of_snapshots = of_snapshots, of_pushed = of_pushed,
       }
    end
 end
