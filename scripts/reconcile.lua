@@ -39,7 +39,7 @@ rows:filter("paid_at"):map_keys(function(_, r) return { r.paid_at:sub(1, 10), r.
    :to_sqlite(into("days", "day", "status"))
 rows:alert { when = function(r) return r.status == "open" end, since = "paid_at", hold = "48h" }
    :named("unsettled"):map(function(a) return { id = a.key, status = a.status } end)
-   :to_files(out .. "alerts")
+   :to_files(out .. "alerts", { roll = "1m" })
 
 local PAID_AT = "1970-01-01T00:00:00Z" -- when the clock of a test starts
 

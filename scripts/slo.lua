@@ -19,14 +19,14 @@ local users = all:tumbling("1h", { emit = "update" }):count_distinct("ip"):named
 took:to_files(out .. "latency", ROLL); users:to_files(out .. "users", ROLL)
 took:to_dashboard("p95 by route", { kind = "line", value = "p95", unit = "s", threshold = 0.5 })
 requests:key_by("path"):tumbling("1h"):summarize { n = mill.count() }:named("urls")
-   :top_keys(10, "n", { as_list = true }):named("top"):to_files(out .. "top")
+   :top_keys(10, "n", { as_list = true }):named("top"):to_files(out .. "top", ROLL)
 
 local function burn(size) -- by the window's end, since windows of two sizes do not join
    return all:sliding(size, "1m"):avg(function(r) return r.status >= 500 and 1000 or 0 end)
-      :named(size):map_to_pair(function(_, rate, w) return w.end_ms, rate end)
-end
+      :named(size):map_to_pair(function(_, rate, w) return w.end_ms, rate end) end
 burn("5m"):join(burn("1h"), { within = "1s" }):named("both"):map(function(at, v) return { at = at,
-   short = v.left, long = v.right, page = min(v.left, v.right) > 14.4 } end):to_files(out .. "burn")
+   short = v.left, long = v.right, page = min(v.left, v.right) > 14.4 } end)
+   :to_files(out .. "burn", { roll = "1m" })
 
 job:test("percentiles of a route", function(t)
    for i = 1, 100 do

@@ -13,8 +13,8 @@ local mill = require "tidemill.v2"
 local job, input = mill.job("ssh_logins"), mill.arg("input", mill.beside("data/ssh/"))
 local out, zone, year = mill.arg("output", "out/"), mill.arg("zone"), mill.arg("year")
 local allowed = mill.network(mill.table(input .. "allow.csv", { key = "network" }))
-local attempt = mill.regex([[^(?<is>Accepted|Failed) \S+ for (?:invalid user )?(?<user>.*) ]]
-   .. [[from (?<ip>\S+) port]])
+local ROLL, attempt = { roll = "1m" }, mill.regex([[^(?<is>Accepted|Failed) \S+ for ]]
+   .. [[(?:invalid user )?(?<user>.*) from (?<ip>\S+) port]])
 
 local tries = job:file_stream(input .. "auth", { format = "syslog", zone = zone, year = year })
    :event_time("time", { max_delay = "30s" }):flat_map(function(e, emit)
@@ -22,14 +22,14 @@ local tries = job:file_stream(input .. "auth", { format = "syslog", zone = zone,
       if m and not allowed:contains(m.ip) then
          emit { time = e.time, ip = m.ip, user = m.user, ok = m.is == "Accepted" } end end)
 
-tries:key_by("ip"):match({ { "failed", function(e) return not e.ok end, times = 5 },
-   { "login", "ok" } }, { within = "10m" }):named("guessed"):map("login"):to_files(out .. "guessed")
+tries:key_by("ip"):match({ { "failed", function(e) return not e.ok end, times = 5 }, { "login",
+   "ok" } }, { within = "10m" }):named("guessed"):map("login"):to_files(out .. "guessed", ROLL)
 tries:key_by("ip"):sliding("1h", "1m"):count_distinct("user"):named("users")
    :alert { when = function(n) return n > 20 end }:named("sprayed")
    :filter(function(a) return a.status == "firing" end)
-   :map(function(a) return { ip = a.key, time = a.time + 1 } end):to_files(out .. "sprayed")
+   :map(function(a) return { ip = a.key, time = a.time + 1 } end):to_files(out .. "sprayed", ROLL)
 tries:filter("ok"):drop_duplicates(function(e) return { e.user, mill.network_of(e.ip) or e.ip } end,
-   { order = "time" }):named("known"):to_files(out .. "new", { roll = "1m" })
+   { order = "time" }):named("known"):to_files(out .. "new", ROLL)
 
 job:test("five failures and a login, unless the address is allowed", function(t)
    for _, ip in ipairs { "10.1.2.3", "203.0.113.9" } do

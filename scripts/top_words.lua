@@ -20,7 +20,7 @@ local top = job:stdin()
    :top(10, function(_, count) return count end)
 
 if output then
-   top:to_files(output, { format = "json" })
+   top:to_files(output, { format = "json", roll = "1m" })
 else
    top:print(10)
 end

@@ -19,7 +19,7 @@ local totals = job:text_file_stream(input)
    :update_state_by_key(function(ones, total) return (total or 0) + #ones end)
 
 if output then
-   totals:to_files(output, { format = "json" })
+   totals:to_files(output, { format = "json", roll = "1m" })
 else
    totals:print()
 end
