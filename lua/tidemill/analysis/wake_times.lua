@@ -2,7 +2,8 @@
 --- edition, a time that comes from mill.now() has the lead of the batch time, and others do not.
 ---
 --- A value counts as a sum that has a *basis* some number of times: once in `mill.now() + 5`, and
---- not at all in `mill.now() % 5`. In doubt, the answer is OTHER.
+--- not at all in `mill.now() - mill.now()`. A time that is rounded, as to the next midnight, means
+--- a moment on the clock, and so has no basis. In doubt, the answer is OTHER.
 local bytecode = require "tidemill.analysis.bytecode"
 local effects = require "tidemill.analysis.effects"
 local flow = require "tidemill.analysis.flow"
@@ -10,7 +11,7 @@ local set_of = require("tidemill.values.collections").set_of
 
 local M = { OTHER = 0, CLOCK = 1, TIMER = 2, EITHER = 3 } -- enum mill_wake_basis
 
-local CHOOSES = set_of "floor ceil min max"
+local CHOOSES, ROUNDS = set_of "min max", set_of "floor ceil"
 local SIGNS = { ADD = 1, SUB = -1 }
 local RETURNS_ONE = set_of "RET RET1 RETM"
 
@@ -18,6 +19,7 @@ local RETURNS_ONE = set_of "RET RET1 RETM"
 ---@field count number? how often it has the basis; nil: that is not known
 ---@field basis integer?
 ---@field is_of_call boolean? from state.time, which the call for a record has too
+---@field is_scaled boolean? it was multiplied or divided, so its unit may be a day
 
 ---@type tidemill.TimeSum, tidemill.TimeSum, tidemill.TimeSum
 local PLAIN, UNKNOWN, NOW = { count = 0 }, {}, { count = 1, basis = M.CLOCK }
@@ -35,7 +37,8 @@ local function either(a, b)
    if not a.count or a.count ~= b.count then return UNKNOWN end
    local basis, is_of_call = bit.bor(a.basis, b.basis), a.is_of_call or b.is_of_call
    if basis == M.EITHER and is_of_call then return UNKNOWN end
-   return { count = a.count, basis = basis, is_of_call = is_of_call }
+   return { count = a.count, basis = basis, is_of_call = is_of_call,
+      is_scaled = a.is_scaled or b.is_scaled }
 end
 
 ---@param a tidemill.TimeSum
@@ -48,7 +51,15 @@ local function add(a, b, sign)
    end
    local count = a.count + sign * b.count
    return count == 0 and PLAIN
-      or { count = count, basis = a.basis or b.basis, is_of_call = a.is_of_call or b.is_of_call }
+      or { count = count, basis = a.basis or b.basis, is_of_call = a.is_of_call or b.is_of_call,
+         is_scaled = a.is_scaled or b.is_scaled }
+end
+
+---@param a tidemill.TimeSum
+---@return tidemill.TimeSum
+local function scale(a)
+   return a.basis and { count = a.count, basis = a.basis, is_of_call = a.is_of_call,
+      is_scaled = true } or a
 end
 
 ---@param objects tidemill.Set?
@@ -182,12 +193,10 @@ function Search:call(site)
    if next(site.called) then return self:returned(site) end
    local loader = flow.origin(site.frame.list, site.ins, site.ins.a)
    local variable = loader and site.frame.sites[loader.at].variable
-   if not CHOOSES[variable and variable.name or loader and loader.constant or ""] then
-      return PLAIN
-   end
-   local sum
+   local name, sum = variable and variable.name or loader and loader.constant or "", nil
    for n = 2, #site.ins.reads do sum = either(sum, self:operand(site, n)) end
-   return sum
+   if CHOOSES[name] or ROUNDS[name] and not (sum and sum.is_scaled) then return sum end
+   return (ROUNDS[name] or name == "fmod") and sum and sum.count ~= 0 and UNKNOWN or PLAIN
 end
 
 --- A product keeps its basis, as in `os.time() * 1000`.
@@ -200,9 +209,9 @@ function Search:arithmetic(site, op, kinds)
    local b = kinds == "VV" and self:register(site, site.ins.c) or PLAIN
    if kinds == "NV" then a, b = b, a end
    if SIGNS[op] then return add(a, b, SIGNS[op]) end
-   if op == "MOD" then return PLAIN end
-   if b == PLAIN then return a end
-   return op == "MUL" and a == PLAIN and b or UNKNOWN
+   if op == "MOD" then return a.count == 0 and PLAIN or UNKNOWN end
+   if b == PLAIN then return scale(a) end
+   return op == "MUL" and a == PLAIN and scale(b) or UNKNOWN
 end
 
 ---@param site tidemill.Site

@@ -43,8 +43,7 @@ for basis, bodies in pairs {
       "state:wake_at(later(5))", "arm(state, soon())",
       "s.due = mill.now() + 5 state:update(s) state:wake_at(s.due)",
       "s.due = s.due or later(5) state:wake_at(s.due)",
-      "state:wake_at(floor(mill.now() / 1000) * 1000 + 1000)",
-      "local t = mill.now() state:wake_at(t - t % 1000 + 1000)",
+      "state:wake_at(floor(mill.now() + e.due / 3))", "state:wake_at(mill.now() + e.due % 1000)",
       "state:wake_at(math.min(later(5), later(7)))",
       "state:wake_at(nil) state:wake_at(mill.now() + 1)",
    },
@@ -70,6 +69,17 @@ for basis, bodies in pairs {
          assert.equal(wake_times[basis], found)
       end)
    end
+end
+
+for _, time in ipairs {
+   "(floor(t / 86400000) + 1) * 86400000", "math.ceil((t + 1) / 60000) * 60000",
+   "(floor(os.time() / 60) + 1) * 60000", "floor(t * (1 / 60000) + 1) * 60000",
+   "t - t % 60000 + 60000", "t - math.fmod(t, 60000) + 60000",
+} do
+   it("takes a rounded time for a moment on the clock: " .. time, function()
+      local found = basis_of("local t = mill.now() state:wake_at(" .. time .. ")")
+      assert.equal(wake_times.OTHER, found)
+   end)
 end
 
 it("follows a time through the state, and through a choice of the two bases", function()
