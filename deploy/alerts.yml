@@ -266,6 +266,16 @@ groups:
           summary: "{{ $labels.id }} has refused rows of {{ $labels.instance }}."
           remedy: "`tidemill errors {{ $labels.instance }}` says why, and where the rows are kept."
 
+      - alert: TidemillConnectorNotice
+        expr: tidemill_troubles{kind="connector_notice"} > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A source or output of {{ $labels.instance }} works, but needs attention."
+          remedy: >-
+            `tidemill why {{ $labels.instance }}` says what to change, such as roll for an output
+            that makes many small files.
+
       - alert: TidemillTrouble
         expr: tidemill_troubles{kind=~"values_doubted|metrics_left_out|log_lost"} > 0
         labels: { severity: warning }

@@ -123,6 +123,8 @@ STORIES = [
     ("RowsDropped", {"output_dropped_rows_total": lately(5, 1)}),
     ("RowsRefused", {"output_refused_rows_total": lately(5, 1)}),
     ("", {"output_dropped_rows_total": steady(9), "output_refused_rows_total": steady(9)}),
+    ("ConnectorNotice", {trouble("connector_notice"): steady(1)}),
+    ("", {trouble("connector_notice"): lately(5, 1)}),
     *(("Trouble", {trouble(kind): steady(1)})
       for kind in ("values_doubted", "metrics_left_out", "log_lost")),
     ("DiskNearlyFull", {"disk_free_bytes": steady(GIB / 2)}),

@@ -279,7 +279,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     rc = rc == 0 ? write_mark(s.folder, &done, "", e) : rc;
     if (rc == 0) {
         row_counts_add_sent(&r->counts, r->base.graph, p->manifest->row_count);
-        small_parts_note(&s.folder->small_parts, &r->base, p->manifest->time_ms,
+        small_parts_note(&s.folder->small_parts, &r->base, p->manifest->time_ms, s.index,
                          p->manifest->byte_count, false);
     }
     return judge(s.folder, rc, e);

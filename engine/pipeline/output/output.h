@@ -15,6 +15,7 @@
  */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -183,6 +184,7 @@ struct output {
     uint64_t next_row;     /**< manifest.first_row of its next manifest, if the kind counts rows */
     struct row_form *form; /**< if not NULL, the kind gets a spool: output/forms/spool.h */
     struct figures figures;
+    atomic_bool keeps_all; /**< a retry reads its files, so its limit removes nothing meanwhile */
 };
 
 void output_close(struct output *o);

@@ -88,6 +88,37 @@ def test_a_backup_is_restored_beside_a_folder_whose_files_have_expired(place):
     check_equal(jobs.lines_out(place), [b"1", b"2"], "rows after the backup")
 
 
+def test_stale_parts_of_a_remote_folder_go_before_those_written_since_the_restore(place):
+    jobs.script(place, 'lines:to_files("out", {format = "text", remote = true, keep_max = "1MiB"})')
+
+    def add(name):
+        place.write(f"in/{name}", f"{name}\n" + ("x" * 999 + "\n") * 230)
+        jobs.run_once(place).exits(0)
+        return sorted(p.read_text().split()[0] for p in parts(place))
+    add("a")
+    place.run("backup", "job", "saved").exits(0)
+    for name in "bcdef":
+        add(name)
+        (place / "in" / name).unlink()
+    place.run("restore", "saved", "job", "--publish-again").exits(0)
+    check_equal([add(name) for name in "wx"][-1], list("efwx"), "after two batches")
+    check_equal([add(name) for name in "yz"][-1], list("wxyz"), "after four")
+
+
+@pytest.mark.parametrize("by, own, saved", [
+    ("nil", "", "day=a"), ('"day"', "day=a", "saved=1"), ('{"day", "n"}', "day=a/n=1", "n=1"),
+    ('"day"', "day=a", "day=a/day=a"), ('{{["_/"] = type}}', "%5F%2F=table", "_=1"),
+    ("function() return {a = 1, b = 2} end", "a=1/b=2", "saved")])
+def test_a_copy_in_a_folder_that_is_no_partition_stays(place, by, own, saved):
+    job = start(place, BY_DAY % f'keep = "10m", partition_by = {by}', 'batch = "1m"')
+    job.feed("in/1", "a\n")
+    part, = (place / "out" / own).glob("part-*")
+    copy = place.write(f"out/{saved}/{part.name}", part.read_text())
+    job.advance(15)
+    job.stop()
+    check_equal(parts(place), [copy], "parts")
+
+
 @pytest.mark.parametrize("body, options, advice", [
     ('lines:to_files("s3://bucket/a", {keep = "1d"})', "", "lifecycle rule"),
     ('job:kafka{brokers = "127.0.0.1:1", topics = "t"}\n:to_files("out", {keep_max = "1GiB"})',
@@ -112,6 +143,17 @@ def test_many_small_files_are_a_trouble(place, output, advice):
     check_equal(job.stop().err.count("small files"), 1 if advice else 0, "warnings")
 
 
+@pytest.mark.parametrize("more", ["", ", remote = true"])
+def test_the_small_files_of_each_partition_count(place, more):
+    job = start(place, BY_DAY % ('partition_by = "day"' + more), program=DEBUG,
+                env={"TIDEMILL_TEST_SMALL_PARTS": "5"})
+    job.feed("in/1", "a\nb\nc\n")
+    check(not notices(job), "a trouble after 3 files")
+    job.feed("in/2", "a\nb\nc\n")
+    check_equal(len(notices(job)), 1, "notices")
+    job.stop().says("made 6 small files.*give partition_by fewer values")
+
+
 def bad_lines(first, end):
     return "".join(f"{n:0900}\n" for n in range(first, end))
 
@@ -133,6 +175,20 @@ def test_the_oldest_dead_letters_give_way_and_are_counted(place):
     job = stepping.start(place, "job.lua", at=None)
     for verb, is_listed in (("stats", False), ("errors", True)):
         check_equal(b"dead_letters_kept" in place.run(verb, "--json", "job").out, is_listed, verb)
+    job.stop()
+
+
+@pytest.mark.parametrize("portion", ["100000", "8000000"])
+def test_no_letter_gives_way_during_a_retry(place, portion):
+    options = LETTERS + ", dead_letters_when_full = 'drop_oldest'"
+    job = start(place, FAILS, options, program=DEBUG, env={"TIDEMILL_TEST_RETRY_BYTES": portion})
+    job.feed("in/1", bad_lines(0, 700))
+    jobs.script(place, FAILS.replace("'no'", "('no'):rep(200)"), options)  # the letters grow
+    place.run("reload", "job").exits(0)
+    place.run("retry", "job")
+    check_equal(sorted(int(x["record"]) for x in jobs.letters_of(place)), list(range(700)), "kept")
+    job.feed("in/2", bad_lines(700, 1000))
+    check(figure(job, "dropped_dead_letters") > 0, "nothing gives way after the retry")
     job.stop()
 
 

@@ -187,12 +187,14 @@ static int publish(const struct publication *p, struct error *e)
     }
     struct file_output *f = of(p->output);
     LOCKED(&f->old_parts.lock);
+    uint64_t before = f->old_parts.files;
     int rc = publish_in(p, &t, &f->old_parts, e);
+    uint64_t files = f->old_parts.files - before;
     if (rc == 0) {
         old_parts_published(&f->old_parts, m->epoch);
     }
     if (rc == 0 && !f->old_parts.has_rejects) {
-        small_parts_note(&f->small_parts, p->output, m->time_ms, m->byte_count,
+        small_parts_note(&f->small_parts, p->output, m->time_ms, files, m->byte_count,
                          old_parts_are_fewer(&f->old_parts, SMALL_PARTS_MAX));
     }
     return rc;

@@ -93,7 +93,7 @@ static int publish(const struct publication *p, struct error *e)
     OWNED char *folder = text_path(t.folder, name);
     int rc = target_explain(&t, publish_in(p, &t, folder, e), e);
     if (rc == 0 && p->output != NULL && p->output->ops == &output_save_as_text_files) {
-        small_parts_note(&of(p->output)->small_parts, p->output, p->manifest->time_ms,
+        small_parts_note(&of(p->output)->small_parts, p->output, p->manifest->time_ms, 1,
                          p->manifest->byte_count, false);
     }
     return rc;

@@ -17,10 +17,12 @@
 #define STEP_MS_MIN 1000
 #define ROOM_PARTS  16 /* a sweep for size frees one part in so many of bytes_max */
 #define NO_EPOCH    UINT64_MAX
+#define ANY_LEVELS  "*"
 
 struct part_size {
     uint64_t epoch;
     uint64_t bytes;
+    int64_t modified_ms;
 };
 
 struct sweep {
@@ -28,7 +30,7 @@ struct sweep {
     int64_t clock_ms;
     int64_t machine_ms;
     bool by_age;
-    uint64_t kept_epoch; /* parts of earlier epochs are removed */
+    uint64_t kept_epochs[2]; /* parts of earlier epochs are removed; indexed by is_stale */
     uint64_t files;
     uint64_t bytes;
     struct part_size *sizes; /* only with bytes_max */
@@ -81,14 +83,34 @@ static int find_hidden(void *context, const char *name)
     return text_starts_with(name, HIDDEN_PREFIX);
 }
 
-/* A subfolder with a hidden folder belongs to another output. */
-static bool is_partition(const struct disk_cursor *file)
+/* A subfolder with a hidden folder belongs to another output.
+ * @param levels  what is left of partition_levels in the file's folder
+ * @return what is left of them inside the file; NULL: it is not a partition */
+static const char *enter_partition(const struct disk_cursor *file, const char *levels)
 {
-    return strchr(file->name, '=') != NULL &&
-           disk_list(file->disk, file->path, find_hidden, NULL, NULL) == 0;
+    bool is_any = strcmp(levels, ANY_LEVELS) == 0;
+    size_t size = strcspn(levels, "/");
+    bool has_name = is_any ? strchr(file->name, '=') != NULL
+                           : size > 0 && strncmp(file->name, levels, size) == 0;
+    if (!has_name || disk_list(file->disk, file->path, find_hidden, NULL, NULL) != 0) {
+        return NULL;
+    }
+    return is_any ? levels : levels + size + 1;
 }
 
 /* --- which parts go --- */
+
+/* After --publish-again, a remote folder may have later epochs than the one just published. They
+ * are from before the restore, so their numbers order them only among themselves. */
+static bool is_stale(const struct old_parts *o, uint64_t epoch)
+{
+    return o->last_epoch != 0 && epoch > o->last_epoch;
+}
+
+static bool goes(const struct sweep *s, uint64_t epoch)
+{
+    return epoch < s->kept_epochs[is_stale(s->o, epoch)];
+}
 
 static bool is_old(const struct sweep *s, const char *path, uint64_t epoch)
 {
@@ -112,25 +134,27 @@ static void add_size(struct sweep *s, const char *path, uint64_t epoch)
     struct disk_entry entry;
     if (disk_stat(s->o->target->disk, path, &entry, NULL) == 0 && entry.exists) {
         s->sizes = memory_room(s->sizes, s->count, &s->capacity, sizeof *s->sizes);
-        s->sizes[s->count] = (struct part_size){epoch, space_of(s->o, entry.size)};
+        s->sizes[s->count] =
+            (struct part_size){epoch, space_of(s->o, entry.size), entry.modified_ms};
         s->bytes += s->sizes[s->count++].bytes;
     }
 }
 
 /* A part that is too young protects all later ones, whatever a wrong clock has made of them. */
-static void survey(struct sweep *s, const char *folder)
+static void survey(struct sweep *s, const char *folder, const char *levels)
 {
     FOR_EACH_FILE (file, s->o->target->disk, folder, NULL, NULL) {
         uint64_t epoch = epoch_of(s->o, file.name);
         if (epoch == NO_EPOCH) {
-            if (is_partition(&file)) {
-                survey(s, file.path);
+            const char *inner = enter_partition(&file, levels);
+            if (inner != NULL) {
+                survey(s, file.path, inner);
             }
             continue;
         }
         s->files++;
-        if (epoch < s->kept_epoch && !is_old(s, file.path, epoch)) {
-            s->kept_epoch = epoch;
+        if (goes(s, epoch) && !is_old(s, file.path, epoch)) {
+            s->kept_epochs[is_stale(s->o, epoch)] = epoch;
         }
         if (s->o->bytes_max > 0) {
             add_size(s, file.path, epoch);
@@ -138,26 +162,43 @@ static void survey(struct sweep *s, const char *folder)
     }
 }
 
-static int compare_epochs(const void *left, const void *right)
+/* An epoch's newest part comes first: after a restore, the epoch may have stale parts too. */
+static int compare_parts(const void *left, const void *right)
 {
-    uint64_t a = ((const struct part_size *)left)->epoch;
-    uint64_t b = ((const struct part_size *)right)->epoch;
-    return (a > b) - (a < b);
+    const struct part_size *a = left;
+    const struct part_size *b = right;
+    return a->epoch != b->epoch
+               ? (a->epoch > b->epoch) - (a->epoch < b->epoch)
+               : (a->modified_ms < b->modified_ms) - (a->modified_ms > b->modified_ms);
 }
 
-/* After --publish-again, a remote folder may have later epochs than the one just published. */
+/* Whether to look at a stale part before one of the others. */
+static bool comes_before(const struct sweep *s, const struct part_size *stale,
+                         const struct part_size *other)
+{
+    return goes(s, stale->epoch) ||
+           (!goes(s, other->epoch) && stale->modified_ms < other->modified_ms);
+}
+
+/* Merges the stale parts and the others by their times, each in the order of their epochs. */
 static void make_room(struct sweep *s)
 {
     const struct old_parts *o = s->o;
     uint64_t wanted = o->bytes_max - (s->bytes > o->bytes_max ? o->bytes_max / ROOM_PARTS : 0);
-    sort_array(s->sizes, s->count, sizeof *s->sizes, compare_epochs);
-    for (const struct part_size *p = s->sizes; p < s->sizes + s->count; p++) {
-        bool is_newest = p->epoch == s->sizes[s->count - 1].epoch ||
-                         (o->last_epoch != 0 && p->epoch >= o->last_epoch);
-        if (p->epoch >= s->kept_epoch && (s->bytes <= wanted || is_newest)) {
-            return;
+    sort_array(s->sizes, s->count, sizeof *s->sizes, compare_parts);
+    uint32_t end = 0; /* of the parts that are not stale */
+    while (end < s->count && !is_stale(o, s->sizes[end].epoch)) {
+        end++;
+    }
+    for (uint32_t next = 0, stale = end; next < end;) {
+        bool takes_stale = stale < s->count && comes_before(s, &s->sizes[stale], &s->sizes[next]);
+        const struct part_size *p = &s->sizes[takes_stale ? stale++ : next++];
+        if (!goes(s, p->epoch)) {
+            if (s->bytes <= wanted || p->epoch == s->sizes[end - 1].epoch) {
+                return;
+            }
+            s->kept_epochs[takes_stale] = p->epoch + 1;
         }
-        s->kept_epoch = max_u64(s->kept_epoch, p->epoch + 1);
         s->bytes -= p->bytes;
     }
 }
@@ -186,15 +227,16 @@ static void remove_part(struct sweep *s, const char *path)
     }
 }
 
-static void remove_parts(struct sweep *s, const char *folder)
+static void remove_parts(struct sweep *s, const char *folder, const char *levels)
 {
     FOR_EACH_FILE (file, s->o->target->disk, folder, NULL, NULL) {
         uint64_t epoch = epoch_of(s->o, file.name);
         uint64_t before = s->removed;
-        if (epoch < s->kept_epoch) {
+        const char *inner = epoch == NO_EPOCH ? enter_partition(&file, levels) : NULL;
+        if (goes(s, epoch)) {
             remove_part(s, file.path);
-        } else if (epoch == NO_EPOCH && is_partition(&file)) {
-            remove_parts(s, file.path);
+        } else if (inner != NULL) {
+            remove_parts(s, file.path, inner);
             if (s->removed > before && disk_has_any(file.disk, file.path, NULL) == 0) {
                 (void)disk_remove_folder(file.disk, file.path, NULL);
             }
@@ -256,17 +298,18 @@ static void sweep_if_due(struct old_parts *o)
     struct sweep s = {.o = o, .machine_ms = clock_now_ms(&clock_machine)};
     s.by_age = o->has_clock && o->clock_ms >= o->due_ms;
     s.clock_ms = o->clock_ms;
-    if (!s.by_age && (o->bytes_max == 0 || (o->was_swept && o->bytes <= o->bytes_max))) {
+    bool by_size = o->bytes_max > 0 && (!o->was_swept || o->bytes > o->bytes_max);
+    if (!(s.by_age || by_size) || o->output->keeps_all) {
         return;
     }
     if (s.by_age) {
         stamp(o, s.clock_ms);
-        s.kept_epoch = NO_EPOCH;
+        s.kept_epochs[0] = s.kept_epochs[1] = NO_EPOCH;
     }
-    survey(&s, o->target->folder);
+    survey(&s, o->target->folder, o->levels);
     make_room(&s);
-    if (s.kept_epoch > 0 && s.files > 0) {
-        remove_parts(&s, o->target->folder);
+    if ((s.kept_epochs[0] > 0 || s.kept_epochs[1] > 0) && s.files > 0) {
+        remove_parts(&s, o->target->folder, o->levels);
     }
     report(&s);
     o->was_swept = true;
@@ -279,7 +322,9 @@ static void sweep_if_due(struct old_parts *o)
 void old_parts_open(struct old_parts *o, struct output *output, const struct target *target)
 {
     const struct settings *settings = &output->graph->settings;
+    const char *levels = settings_text(settings, "partition_levels");
     *o = (struct old_parts){
+        .levels = levels != NULL ? levels : "",
         .output = output,
         .target = target,
         .keep_ms = (int64_t)settings_count_or_zero(settings, "keep_ms"),
@@ -327,7 +372,7 @@ void old_parts_expire(struct old_parts *o)
 uint64_t old_parts_limit(const struct old_parts *o, struct rows_reader *rows)
 {
     uint64_t count = rows->row_count;
-    if (o->has_rejects && o->bytes_max > 0) {
+    if (o->has_rejects && o->bytes_max > 0 && !o->output->keeps_all) {
         rows_reader_limit(rows, o->bytes_max);
     }
     return count - rows->row_count;

@@ -5,6 +5,7 @@
  *     bytes_max       the size of all parts; 0: no limit. The newest epoch's parts always stay
  *     counts_blocks   a part counts with its space on a disk, so tiny parts are limited too
  *     in_data_folder  the rows are the job's rejects: all parts are its own, and their lines count
+ *     partition_levels  how the names of its subfolders begin, as in "day=/shop=/"; "*": any NAME=
  *
  * A *sweep* lists the folder and its partitions, and removes the parts of all epochs before some
  * epoch. Sweeps are a share of the limit apart, so each part is listed a fixed number of times.
@@ -36,6 +37,7 @@ struct parts_stamp {
 struct old_parts {
     struct output *output;
     const struct target *target;
+    const char *levels;
     int64_t keep_ms;
     uint64_t bytes_max;
     bool counts_blocks;
@@ -51,7 +53,7 @@ struct old_parts {
     bool was_swept;
     bool was_stamped;
     bool are_earlier_old; /**< the parts of earlier runs, whatever their times */
-    uint64_t files;       /**< in the folder, about; only with a limit */
+    uint64_t files;       /**< in the folder, about; without a limit, those of this run */
     uint64_t bytes;
     uint64_t first_epoch; /**< that this run has published; 0: none */
     uint64_t last_epoch;

@@ -305,7 +305,8 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
     return as_down(rc, e);
 }
 
-static void note_sent(struct remote_folder *f, const struct publication *p, uint64_t epoch)
+static void note_sent(struct remote_folder *f, const struct publication *p, uint64_t epoch,
+                      uint64_t files)
 {
     struct remote *r = &f->base.remote;
     int64_t time_ms = p->manifest->time_ms;
@@ -315,7 +316,7 @@ static void note_sent(struct remote_folder *f, const struct publication *p, uint
         bytes += p->manifest->byte_count;
     }
     old_parts_published(&f->old_parts, epoch);
-    small_parts_note(&f->small_parts, &r->base, time_ms, bytes,
+    small_parts_note(&f->small_parts, &r->base, time_ms, files, bytes,
                      old_parts_are_fewer(&f->old_parts, SMALL_PARTS_MAX));
 }
 
@@ -325,6 +326,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     (void)skipped;
     struct remote_folder *f = of(r);
     struct mark mark = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
+    uint64_t before = f->old_parts.files;
     struct folder_lock *lock = NULL;
     int rc = take_lock(f, &lock, e);
     rc = rc == 0 ? check_mark(f, e) : rc;
@@ -333,7 +335,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
                                                 : send_plain(f, p, &mark, e);
     }
     if (rc == 0) {
-        note_sent(f, p, mark.epoch);
+        note_sent(f, p, mark.epoch, f->old_parts.files - before);
     }
     folder_lock_release(lock);
     return rc;

@@ -18,6 +18,7 @@
 #include "base/failpoint.h"
 #include "base/text.h"
 #include "connectors/files/output/folder_head.h"
+#include "connectors/files/output/old_parts.h"
 #include "connectors/files/output/small_parts.h"
 #include "connectors/files/output/staging.h"
 #include "pipeline/output/files/folder_mark.h"
@@ -197,15 +198,16 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     struct mark mark = remote_mark_after(r, p->manifest, MARK_ALL_ROWS);
     struct folder_version next = folder_head_next(&f->head);
     OWNED char *prefix = folder_head_path(&f->head, next, "");
-    int rc = staging_write(&(struct staging){&f->names, prefix, NULL, NULL}, p, next.number, e);
+    struct old_parts written = {0}; /* only counts */
+    int rc = staging_write(&(struct staging){&f->names, prefix, NULL, &written}, p, next.number, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_sync, e) : rc;
     rc = rc == 0 ? commit(f, next, &mark, &r->shared->next_columns, e) : give_up(f, next, rc);
     if (rc != 0) {
         return rc;
     }
     row_counts_add_sent(&r->counts, r->base.graph, p->manifest->row_count);
-    small_parts_note(&f->small_parts, &r->base, p->manifest->time_ms, p->manifest->byte_count,
-                     false);
+    small_parts_note(&f->small_parts, &r->base, p->manifest->time_ms, written.files,
+                     p->manifest->byte_count, false);
     return finish(f, e);
 }
 

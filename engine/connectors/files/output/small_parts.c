@@ -23,12 +23,13 @@ static const char *advice_for(const struct graph_output *g)
                  : "add roll = \"10m\", which collects the rows of many batches in one file";
 }
 
-static void say(struct small_parts *s, struct output *o, int64_t time_ms)
+static void say(struct small_parts *s, struct output *o, int64_t time_ms, bool has_partitions)
 {
     OWNED char *text = text_format(
         "it has made %" PRIu64 " small files in %" PRId64 " minutes, with %" PRIu64
-        " bytes of rows on average. They waste space and inodes; %s",
-        s->count, (time_ms - s->day_ms) / MINUTE_MS, s->bytes / s->count, advice_for(o->graph));
+        " bytes of rows on average. They waste space and inodes; %s%s",
+        s->count, (time_ms - s->day_ms) / MINUTE_MS, s->bytes / s->count, advice_for(o->graph),
+        has_partitions ? ", or give partition_by fewer values" : "");
     figures_notice(&o->figures, text);
     if (!s->was_said) {
         log_warn("%s: %s", o->graph->label, text);
@@ -36,8 +37,8 @@ static void say(struct small_parts *s, struct output *o, int64_t time_ms)
     }
 }
 
-void small_parts_note(struct small_parts *s, struct output *o, int64_t time_ms, uint64_t bytes,
-                      bool is_bounded)
+void small_parts_note(struct small_parts *s, struct output *o, int64_t time_ms, uint64_t files,
+                      uint64_t bytes, bool is_bounded)
 {
     uint64_t max = failpoint_limit("TIDEMILL_TEST_SMALL_PARTS", SMALL_PARTS_MAX);
     if (s->day_ms == 0 || time_ms - s->day_ms >= DAY_MS) {
@@ -46,11 +47,12 @@ void small_parts_note(struct small_parts *s, struct output *o, int64_t time_ms, 
         }
         *s = (struct small_parts){.day_ms = time_ms, .was_said = s->was_said};
     }
-    if (bytes >= SMALL_BYTES || is_bounded) {
+    if (bytes >= files * SMALL_BYTES || is_bounded) {
         return;
     }
     s->bytes += bytes;
-    if (++s->count == max) {
-        say(s, o, time_ms);
+    s->count += files;
+    if (s->count >= max && s->count - files < max) {
+        say(s, o, time_ms, files > 1);
     }
 }

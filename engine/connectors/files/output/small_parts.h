@@ -2,8 +2,6 @@
  * Notices that an output makes very many small files, and says how to make fewer: once in the log,
  * and as a notice (flow/figures.h) until a day has passed with fewer. All zero at first.
  *
- * Only the times of publishing count, not the files of their partitions: `roll` cannot join those.
- *
  * @thread the one that publishes
  */
 #pragma once
@@ -19,7 +17,7 @@ struct small_parts {
     bool was_said;
 };
 
-/** Rows were published, in one file or one for each partition.
+/** Rows were published, in one file or one for each partition. Their average size counts.
  *  @param is_bounded  the folder is known to keep fewer than SMALL_PARTS_MAX files */
-void small_parts_note(struct small_parts *s, struct output *o, int64_t time_ms, uint64_t bytes,
-                      bool is_bounded);
+void small_parts_note(struct small_parts *s, struct output *o, int64_t time_ms, uint64_t files,
+                      uint64_t bytes, bool is_bounded);

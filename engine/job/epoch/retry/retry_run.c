@@ -84,9 +84,18 @@ static uint64_t batch_of(const struct data_folder *d, const char *name)
     return is_own ? batch : 0;
 }
 
+/* A letter that fails again is in two files for a while, and must not push out the others. */
+static void keep_all_letters(struct job *job, bool keeps_all)
+{
+    if (job->graph->dead_letters < job->output_count) {
+        job->outputs[job->graph->dead_letters]->keeps_all = keeps_all;
+    }
+}
+
 static int list_files(struct retry_run *x, struct driver *d, struct error *e)
 {
     x->has_list = true;
+    keep_all_letters(d->job, true);
     letter_routes_init(&x->routes, d->job->graph);
     int rc = letter_files_settle(d->job->data, e);
     rc = rc == 0 ? letter_files_list(d->job->data, &x->names, &x->other_files, e) : rc;
@@ -230,6 +239,7 @@ static void finish(struct retry_run **run, struct driver *d)
     if (x->client.kept != NULL) {
         x->client.kept->fresh_until_us = 0;
     }
+    keep_all_letters(d->job, false);
     pack_answer(x, d->job, &answer);
     x->client.ended(x->client.context, &answer, x->error.code == 0 ? NULL : &x->error);
     buffer_clear(&d->commit.retry.text);

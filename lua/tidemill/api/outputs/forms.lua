@@ -181,6 +181,8 @@ function M.apply(what, node, checked, always)
    if not (always or is_table or is_converted(node, checked, by)) then return node end
    local settings = node.settings or {}
    settings.extension, settings.partitions = extension_of(checked, node.encoder), by and by.text
+   settings.partition_levels = (checked.keep or checked.keep_max) and by
+      and partitions.levels_of(by)
    node.settings, node.detail = settings, checked.format
    if node.encoder then return (apply_encoder(what, node, by)) end
    if is_table then

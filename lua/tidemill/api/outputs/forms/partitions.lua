@@ -195,6 +195,15 @@ function M.readers(by)
    return readers
 end
 
+--- How the names of the folders begin, as in "day=/shop=/". It is "*" if a function chooses them.
+---@param by Partitions
+---@return string
+function M.levels_of(by)
+   local starts = {}
+   for i, level in ipairs(by.levels) do starts[i] = escape_name(level.name) .. "=/" end
+   return by.fn and "*" or table.concat(starts)
+end
+
 ---@param given any
 ---@return any[]
 local function as_list(given) return type(given) == "table" and given[1] and given or { given } end
