@@ -3,17 +3,36 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include "base/backoff.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/file.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text.h"
 #include "pipeline/receive/process.h"
 
 #define WAIT_MS_MIN 1000
 #define WAIT_MS_MAX 60000
+
+static void set_failing(struct child *c, bool is_failing)
+{
+    if (is_failing && c->failing_file < 0) {
+        OWNED char *name = text_format(CHILD_FAILING "%.200s", c->name); /* the kernel's limit */
+        c->failing_file = memfd_create(name, MFD_CLOEXEC);
+    } else if (!is_failing) {
+        file_close(c->failing_file);
+        c->failing_file = -1;
+    }
+}
+
+static void on_stable(uv_timer_t *timer)
+{
+    set_failing(timer->data, false);
+}
 
 static void on_wait(uv_timer_t *timer)
 {
@@ -30,11 +49,13 @@ void child_init(struct child *c)
     c->wait = memory_zero(1, sizeof *c->wait);
     uv_timer_init(c->loop, c->wait);
     c->wait->data = c;
+    c->failing_file = -1;
 }
 
 void child_deinit(struct child *c)
 {
     check(c->state != CHILD_RUNS);
+    set_failing(c, false);
     uv_close((uv_handle_t *)c->wait, free_handle);
 }
 
@@ -45,6 +66,7 @@ static void wait_to_start(struct child *c, const char *why)
     c->failures = is_stable ? 0 : c->failures;
     uint32_t wait_ms = backoff_ms(WAIT_MS_MIN, WAIT_MS_MAX, c->failures++, backoff_random());
     c->state = CHILD_WAITS;
+    set_failing(c, true);
     uv_timer_start(c->wait, on_wait, wait_ms, 0);
     log_warn("%s %s; it restarts in %" PRIu32 " s, or when it is saved", c->name, why,
              wait_ms / 1000);
@@ -76,6 +98,7 @@ static void on_exit(uv_process_t *process, int64_t code, int signal)
         snprintf(why, sizeof why, signal != 0 ? "was ended by signal %d" : "has failed", signal);
         wait_to_start(c, why);
     } else if (!c->is_stopped) {
+        set_failing(c, false);
         log_info("%s has ended; it restarts when it is saved", c->name);
     }
     c->ended(c);
@@ -94,7 +117,8 @@ void child_start(struct child *c)
     if (c->state == CHILD_RUNS) {
         return;
     }
-    uv_timer_stop(c->wait);
+    set_failing(c, c->failures > 1);
+    uv_timer_start(c->wait, on_stable, WAIT_MS_MAX, 0);
     c->is_stopped = c->is_reloaded = false;
     c->started_us = clock_elapsed_us();
     c->state = CHILD_RUNS;
@@ -112,6 +136,7 @@ void child_stop(struct child *c)
 {
     c->is_stopped = true;
     uv_timer_stop(c->wait);
+    set_failing(c, false);
     if (c->state == CHILD_RUNS) {
         uv_process_kill(c->process, SIGTERM);
     } else {

@@ -6,6 +6,10 @@
  *       ▲                     │
  *       └── it ended well, or was stopped
  *
+ * A child is *failing* while it waits, and after two failures in a row until it has run for a
+ * minute. Meanwhile this process keeps a file in memory open, whose name is CHILD_FAILING and the
+ * child's name. Other processes see that in /proc, and a kill leaves nothing behind.
+ *
  * It shares standard output and standard error, and has an empty standard input.
  *
  * @thread the loop's
@@ -15,6 +19,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
+
+#define CHILD_FAILING "failing job "
 
 enum child_state { CHILD_IDLE, CHILD_RUNS, CHILD_WAITS };
 
@@ -29,7 +35,8 @@ struct child {
 
     enum child_state state;
     uv_process_t *process; /**< RUNS */
-    uv_timer_t *wait;      /**< until the child is started again */
+    uv_timer_t *wait;      /**< until the child is started again, or is no longer failing */
+    int failing_file;      /**< or -1 */
     uint32_t failures;     /**< in a row */
     int64_t started_us;
     int64_t ended_ms; /**< by the machine's clock, from before its end was logged */

@@ -12,6 +12,7 @@
 #include "base/disk.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "command/child.h"
 #include "command/outcome.h"
 #include "job/start/data_folder.h"
 #include "job/start/lock_file.h"
@@ -68,13 +69,22 @@ static int look_at(lua_State *L)
 
 /* --- jobs that run: nothing is registered, so nothing is left behind by a kill --- */
 
-/* The list is on top of the stack. */
-static void add_locked(lua_State *L, pid_t pid, const char *link)
+#define FAILING_BEGIN "/memfd:" CHILD_FAILING
+#define FAILING_END   " (deleted)"
+
+/* The lists of running and of failing jobs are on top of the stack. */
+static void add_open_file(lua_State *L, pid_t pid, const char *link)
 {
     char target[PATH_MAX];
     struct lock_status lock;
     ssize_t size = readlink(link, target, sizeof target - 1);
     target[size > 0 ? size : 0] = '\0';
+    if (text_starts_with(target, FAILING_BEGIN) && text_ends_with(target, FAILING_END)) {
+        const char *name = target + strlen(FAILING_BEGIN);
+        target[strlen(target) - strlen(FAILING_END)] = '\0';
+        lua_pushstring(L, name);
+        lua_rawseti(L, -2, (int)lua_objlen(L, -2) + 1);
+    }
     if (!text_ends_with(target, "/LOCK")) {
         return;
     }
@@ -83,7 +93,7 @@ static void add_locked(lua_State *L, pid_t pid, const char *link)
     lock_file_read(data, &lock);
     if (lock.pid == pid && access(socket, F_OK) == 0) {
         lua_pushstring(L, data);
-        lua_rawseti(L, -2, (int)lua_objlen(L, -2) + 1);
+        lua_rawseti(L, -3, (int)lua_objlen(L, -3) + 1);
     }
     lock_status_deinit(&lock);
 }
@@ -101,7 +111,7 @@ static int add_process(void *context, const char *name)
         disk_read(&disk_real, "/proc/self/comm", &own, NULL) == 0 && own.size == program.size &&
         memcmp(own.data, program.data, own.size) == 0) {
         FOR_EACH_FILE (file, &disk_real, descriptors, NULL, NULL) {
-            add_locked(context, pid, file.path);
+            add_open_file(context, pid, file.path);
         }
     }
     return 0;
@@ -110,8 +120,9 @@ static int add_process(void *context, const char *name)
 static int running_jobs(lua_State *L)
 {
     lua_newtable(L);
+    lua_newtable(L);
     (void)disk_list(&disk_real, "/proc", add_process, L, NULL);
-    return 1;
+    return 2;
 }
 
 /* --- root --- */

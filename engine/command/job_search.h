@@ -7,7 +7,8 @@
  *                                     stranger   its owner's name, if that is another user
  *                                     is_closed  this user may not look inside
  *                                     notes      of its lock (job/start/lock_file.h)
- *     engine.running_jobs()        -> the data directories of the jobs that this user runs
+ *     engine.running_jobs()        -> the data directories of the jobs that this user runs,
+ *                                     and the failing scripts of folders (command/child.h)
  *     engine.act_as_owner(data)    -> the user's name if root has become one, else false;
  *                                     or nil, message, exit code
  *     engine.leave_owner(), engine.stay_owner()

@@ -1,5 +1,7 @@
 """`tidemill health --results` fails while results are not getting out; the plain form does not."""
 import json
+import os
+import signal
 import socket
 
 import pytest
@@ -70,3 +72,21 @@ def test_a_source_that_is_down_and_comes_back(place, closed_port):
         peer.sendall(b"tide\n")
         wait_until(lambda: results(place)["healthy"], "it is healthy")
     job.stop()
+
+
+def test_a_job_of_a_folder_that_keeps_failing_is_named(place):
+    """Without a name the command sees the jobs of other tests too, so only our script counts."""
+    name = f"fails_{os.getpid()}.lua"
+    text = 'local job = require("tidemill.v2").job("job")\n%s\nreturn job\n'
+
+    def is_named(*words):
+        result = place.run("health", "--timeout", "0.2", *words)
+        return name.encode() in result.out and result.exits(1) is not None
+    place.write(f"jobs/{name}", text % 'io_error()')
+    running = place.start("run", "jobs")
+    running.wait_for_text(r"(?s)has failed.*has failed")
+    check(is_named("--results"), "the job is not named")
+    check(not is_named(), "the plain form fails too")
+    place.write(f"jobs/{name}", text % 'job:rate_stream { rows_per_second = 1 }:to_files("out")')
+    wait_until(lambda: not is_named("--results"), "the mended job is no longer named")
+    running.signal(signal.SIGTERM).wait().exits(0)

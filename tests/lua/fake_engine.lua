@@ -75,7 +75,7 @@ end
 function M.is_regular_file(path) return path ~= "/dev/zero" end
 function M.real_path(path) return "/real/" .. path end
 function M.services() return "/services" end
-function M.running_jobs() return M.answers.running or {} end
+function M.running_jobs() return M.answers.running or {}, {} end
 function M.act_as_owner() return false end
 function M.stay_owner() end
 function M.leave_owner() end

@@ -7,7 +7,11 @@ local M = {}
 
 --- Check all jobs: a container's health check cannot know their names. @return as engine.health
 local function health_of_all(timeout_ms, results)
-   local running = engine.running_jobs()
+   local running, failing = engine.running_jobs()
+   if results and failing[1] then
+      return "failing", table.concat(failing, ", ") .. ": the job fails and is restarted; the log "
+         .. "of its folder has the reason"
+   end
    if #running == 0 then return "stopped", "no job of this user runs" end
    for _, data in ipairs(running) do
       local state, reason = engine.health(data, timeout_ms, results)
