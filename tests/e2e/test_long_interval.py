@@ -1,8 +1,9 @@
-"""No command sits out a long batch interval, and one that does wait says for what.
+"""A command sits out a long batch interval only if results depend on it, and then says so.
 
 The interval is a day, so a command that waited for it would run into the harness's time limit.
 """
 import json
+import re
 import signal
 import time
 
@@ -17,14 +18,10 @@ local job = mill.job("j", { batch = "24h", workers = 1, max_error_ratio = 1, all
    deadline = "1h" })
 local numbers = job:file_stream("in", { format = "json" }):map(function(e) return BODY end)
 numbers:key_by(function() return "all" end):running():sum():named("total"):to_files("totals")
-numbers:for_each_batch(function(_, time)
-   local file = assert(io.open("times", "a"))
-   file:write(("%.0f\\n"):format(time))
-   file:close()
-end)
+numbers:print()
 return job
 """
-PLAIN = SCRIPT[:SCRIPT.index("numbers:for_each")].replace('allow = { "io" },', "") + "return job\n"
+PLAIN = SCRIPT[:SCRIPT.index("numbers:print")].replace('allow = { "io" },', "") + "return job\n"
 AT_ONCE = {"TIDEMILL_WAIT_NOTICE_MS": "0"}
 
 
@@ -49,6 +46,9 @@ class Job:
     def command(self, *words, env=None):
         return self.place.run(*words, "--data", "data", env=env).exits(0)
 
+    def times(self):
+        return [int(ms) for ms in re.findall(rb"Time: (\d+)", self.running.out())]
+
     def total(self):
         return int(self.place.run("state", "./data", "total", "all").exits(0).out.split()[-1])
 
@@ -60,7 +60,7 @@ def test_reloads_do_not_wait_and_take_batch_time_no_further(place, module):
         job.give(1)
         job.command("reload")
     job.command("stop")
-    times = [int(line) for line in (place / "times").read_text().split()]
+    times = job.times()
     check(len(times) >= 6, "two batches for each reload: {}", times)
     check_equal(times, sorted(set(times)), "batch times")
     today_ms = int(time.time() * 1000) // DAY_MS * DAY_MS
@@ -68,19 +68,36 @@ def test_reloads_do_not_wait_and_take_batch_time_no_further(place, module):
     check_equal(job.total(), 4, "the total")
 
 
-def test_a_window_over_batches_does_not_slide_with_reloads(place):
-    script = PLAIN.replace("return job", 'numbers:window("48h"):count():to_stdout()\nreturn job')
-    day = time.time() * 1000 // DAY_MS
-    job = Job(place, script)
-    for _ in range(3):
-        job.give(1)
-        job.command("reload")
-    job.command("stop")
-    days = time.time() * 1000 // DAY_MS - day + 1
-    check(1 <= len(job.running.out().split()) <= days, "windows: {}", job.running.out())
-    job.give(1)
-    rows = place.run("run", "--once", "--data", "data", "job.lua").exits(0).out.split()
-    check(days > 1 or rows == [b"5"], "the next window has all records: {}", rows)
+WINDOW = 'numbers:count_by_window("48h"):to_stdout()\nreturn job'
+
+
+def check_waits(job, *words):
+    """The batch that runs is not ended, although that would take a fraction of a second."""
+    def batch():
+        with control.Client(job.place / "data") as client:
+            return client.ask("status")["epoch"]
+    command = job.place.start(*words, "--data", "data", env=AT_ONCE)
+    command.wait_for_text("batch to end; it does not end early, because a step works on whole")
+    before = batch()
+    time.sleep(1)
+    check_equal(batch(), before, "the last batch")
+    job.running.kill()
+    command.wait()
+
+
+@pytest.mark.parametrize("module", ["tidemill", "tidemill.v2"])
+@pytest.mark.parametrize("words", [["reload"], ["retry"]])
+def test_a_batch_of_a_window_over_batches_stays_whole(place, module, words):
+    check_waits(Job(place, PLAIN.replace("return job", WINDOW), module=module), *words)
+
+
+@pytest.mark.parametrize("words", [[], ["--since", "all", "--yes"]])
+def test_a_new_script_with_a_window_over_batches_begins_with_a_whole_batch(place, words):
+    job = Job(place, PLAIN)
+    job.command("reload")
+    job.script = job.script.replace("return job", WINDOW)
+    job.write("e.n + 0")
+    check_waits(job, "reload", *words)
 
 
 def test_other_changes_do_not_wait_either(place):
@@ -119,7 +136,7 @@ def test_a_save_and_sighup_do_not_wait(place):
 def test_an_export_does_not_end_a_batch(place):
     job = Job(place, SCRIPT)
     job.command("reload")
-    wait_until(lambda: len((place / "times").read_text().split()) >= 2, "two batches are out")
+    wait_until(lambda: len(job.times()) >= 2, "two batches are out")
     job.command("state", "--export", "-")
     check_equal(json.loads(job.command("stats", "--json").out)["batches"], 1, "batches of the new script")
 

@@ -73,8 +73,8 @@ int64_t timing_set_due(struct timing *t, int64_t interval_ms, const struct clock
 bool timing_hurry(struct timing *t, const struct clock *clock);
 /**
  * Return the batch time of an epoch that begins. If each short epoch used up a multiple of the
- * interval, batch time would run ahead for good, and windows over batches would end too early. So
- * the epoch after a short one only finishes the interval, and comes one second after `last_ms`.
+ * interval, batch time would run ahead for good. So the epoch after a short one only finishes the
+ * interval, and comes one second after `last_ms`.
  * @param usual_ms  the multiple of the interval that the epoch would get
  */
 int64_t timing_batch_time(const struct timing *t, int64_t last_ms, int64_t usual_ms,

@@ -378,7 +378,9 @@ struct graph {
     struct slice *splitters; /**< their separators; empty: blanks */
     uint32_t splitter_count;
     uint32_t tee_count;
-    bool is_partial; /**< a rebuild runs only a part of it */
+    bool is_partial;  /**< a rebuild runs only a part of it */
+    bool is_by_batch; /**< a step works on whole batches, so no command may end a batch early */
+    bool reads_clock; /**< a function asks for the time, as with mill.now or mill.passed */
 };
 
 /** Whether a ledger is in use, and has this producer. */

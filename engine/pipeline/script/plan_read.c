@@ -579,6 +579,8 @@ int plan_read(lua_State *L, struct arena *arena, struct graph *graph, struct err
     graph->splitters = read_texts(L, "splitters", arena, &graph->splitter_count);
     graph->quotients = (enum mill_quotients)get_u32(L, "quotients");
     graph->tee_count = get_u32(L, "tees");
+    graph->is_by_batch = values_flag(L, -1, "is_by_batch");
+    graph->reads_clock = values_flag(L, -1, "reads_clock");
     const struct list lists[] = {
         {read_operator, "operators", LIMIT_OPERATORS_MAX, sizeof(struct graph_operator), 1},
         {read_source, "sources", LIMIT_SOURCES_MAX, sizeof(struct graph_source), 0},

@@ -80,7 +80,8 @@ struct runner_options {
 
 /** A repair that is under way (change/reload/repair/running.h). */
 struct runner_repair {
-    bool holds; /**< no epoch begins after the running one, and nothing is published */
+    bool holds;       /**< no epoch begins after the running one, and nothing is published */
+    bool is_by_batch; /**< as in the new script's graph; set with `holds` */
     void (*quiet)(struct runner_repair *x);   /**< the job is held now; may be called repeatedly */
     void (*destroy)(struct runner_repair *x); /**< the runner closes */
 };

@@ -1,10 +1,12 @@
-/* Commands that wait for the job: they must not sit out a long interval, and they learn what they
- * wait for. */
+/* Commands that wait for the job: they need not sit out a long interval unless the results
+ * depend on it, and they learn what they wait for. */
 #include <string.h>
 
 #include "pipeline/data/pack.h"
 #include "runtime/run/runner.h"
 #include "runtime/run/runner_internal.h"
+
+#define WHOLE_BATCHES "; it does not end early, because a step works on whole batches"
 
 /* A reload reads the running script from the store, which gets it with the first batch. */
 static bool reload_needs_first_batch(const struct runner *r)
@@ -17,6 +19,18 @@ static bool is_taking_over(const struct runner *r)
     return r->handover.next != NULL || runner_is_held(r);
 }
 
+static bool is_by_batch(const struct script_run *run)
+{
+    return run != NULL && run->job.graph->is_by_batch;
+}
+
+/* The rest of a short batch's interval may go to any of these scripts. */
+static bool needs_whole_batches(const struct runner *r)
+{
+    return is_by_batch(r->now) || is_by_batch(r->handover.next) ||
+           is_by_batch(r->handover.before) || (runner_is_held(r) && r->repair->is_by_batch);
+}
+
 void runner_hurry(struct runner *r)
 {
     bool is_edit =
@@ -24,7 +38,7 @@ void runner_hurry(struct runner *r)
     bool is_wanted = is_taking_over(r) || handover_is_on_probation(&r->handover) ||
                      reload_needs_first_batch(r) || is_edit || r->retry != NULL ||
                      runner_wants_sync(r) || agreement_needs_epochs(r->agreement);
-    driver_hurry(&r->now->driver, is_wanted);
+    driver_hurry(&r->now->driver, is_wanted && !needs_whole_batches(r));
 }
 
 /* @return NULL: the job can run batches */
@@ -96,7 +110,8 @@ const char *runner_explain_wait(void *runner, const char *method)
     struct runner *r = runner;
     const char *what = needs_batches(method) ? find_obstacle(r) : NULL;
     if (what == NULL && needs_batches(method) && handover_is_on_probation(&r->handover)) {
-        return "the first batch of the new script to end";
+        return needs_whole_batches(r) ? "the first batch of the new script to end" WHOLE_BATCHES
+                                      : "the first batch of the new script to end";
     }
     what = what != NULL ? what : find_work(r, method);
     if (what != NULL || !needs_batches(method)) {
@@ -106,6 +121,10 @@ const char *runner_explain_wait(void *runner, const char *method)
         return "an output to finish the batch that it is writing";
     }
     bool is_past = strcmp(method, "sync") == 0 && !runner_wants_sync(r);
-    return is_past || driver_is_between_epochs(&r->now->driver) ? NULL
-                                                                : "the job's current batch to end";
+    if (is_past || driver_is_between_epochs(&r->now->driver)) {
+        return NULL;
+    }
+    bool is_put_off = needs_whole_batches(r) && strcmp(method, "stop") != 0;
+    return is_put_off ? "the job's current batch to end" WHOLE_BATCHES
+                      : "the job's current batch to end";
 }

@@ -124,6 +124,15 @@ function M.of(functions, but)
    return moment
 end
 
+--- Of the functions that the script has given to a step.
+---@param node table
+---@return tidemill.Moment
+function M.of_step(node)
+   local functions = { node.fn or false, node.other_fns or false }
+   for _, part in ipairs(node.parts or {}) do functions[#functions + 1] = part.fn end
+   return M.of(functions)
+end
+
 --- Of the functions that make the rows of a node: an operator's, or the `result` of an aggregate.
 ---@param node table
 ---@return tidemill.Moment

@@ -12,9 +12,11 @@ local key_types = require "tidemill.compile.key_types"
 local ledgers = require "tidemill.compile.ledgers"
 local lineage = require "tidemill.compile.lineage"
 local migration = require "tidemill.api.migration"
+local moments = require "tidemill.api.moments"
 local operators = require "tidemill.api.operators"
 local presence = require "tidemill.compile.presence"
 local queried = require "tidemill.compile.queried"
+local rooms = require "tidemill.api.rooms"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
 local table_sources = require "tidemill.compile.table_sources"
@@ -268,6 +270,30 @@ local function describe_sources(plan, spelled)
    return list
 end
 
+--- Whether a step's results depend on where batches end. Those of changing rows and of windows of
+--- event time do not.
+local function is_by_batch(node)
+   local is_declared = rooms.depends_on(rooms.METHODS.Stream[node.kind] or {}) == "batches"
+   if node.every or node.gets_batches or node.output and is_declared then return true end
+   return node.stage and (is_declared or node.combines_batch)
+      and not (node.reads_changes or node.windowed)
+end
+
+local function reads_clock(node)
+   local moment = moments.of_step(node)
+   return moment.reads_clock or moment.awaits
+end
+
+---@param plan table
+---@param test fun(node: table): any
+---@return boolean
+local function has_step(plan, test)
+   for _, operator in ipairs(plan.operators) do
+      if operator.needed and test(operator.node) then return true end
+   end
+   return false
+end
+
 --- Describe a plan.
 function M.of(plan)
    local splitters = {}
@@ -287,6 +313,7 @@ function M.of(plan)
       segments = describe_segments(plan), outputs = describe_outputs(plan), splitters = splitters,
       tees = plan.tee_count, events = describe_events(plan), ledgers = ledgers.describe(plan),
       quotients = editions.quotients(plan.job.edition),
+      is_by_batch = has_step(plan, is_by_batch), reads_clock = has_step(plan, reads_clock),
    }
 end
 

@@ -87,3 +87,22 @@ it("an operator has its name, what it reads, and what it does to the number of r
    for i, operator in ipairs(operators) do roles[i] = operator.role end
    assert.same({ "source", "source", "union", "single", "flat", "stage", "output" }, roles)
 end)
+
+local PAIRS, TIMED = "values:map_to_pair(f)", 'values:event_time("t"):map_to_pair(f)'
+
+for text, is_by_batch in pairs {
+   ["values:window('2s'):print()"] = true, ["values:count_by_window('2s'):print()"] = true,
+   ["values:count():print()"] = true, ["values:top(3, f):print()"] = true,
+   ["values:transform(f):print()"] = true, ["values:glom():print()"] = true,
+   ["values:for_each_batch(f)"] = true, ["lines:save_as_text_files('a')"] = true,
+   [PAIRS .. ":reduce_by_key(f):print()"] = true, [PAIRS .. ":group_by_key():print()"] = true,
+   [PAIRS .. ":update_state_by_key(f):print()"] = true,
+   [PAIRS .. ":join(" .. PAIRS .. "):print()"] = true,
+   ["values:count() values:map(f):to_files('a')"] = false,
+   [PAIRS .. ":map_with_state(f):print()"] = false, [PAIRS .. ":running():count():print()"] = false,
+   [TIMED .. ":tumbling('1m'):count():print()"] = false,
+} do
+   it("says whether a step works on whole batches: " .. text, function()
+      assert.equal(is_by_batch, described(text).is_by_batch)
+   end)
+end

@@ -384,6 +384,7 @@ void running_repair(void *runner, struct control_call *call, struct slice reques
     } else if (check_alone(r, &x->error) == 0) {
         x->step = REPAIR_HOLDING;
         x->base.holds = true;
+        x->base.is_by_batch = x->script->run.job.graph->is_by_batch;
         runner_update_hold(r);
     }
 }

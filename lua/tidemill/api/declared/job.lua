@@ -2,7 +2,8 @@ local KIB, MIB = 2 ^ 10, 2 ^ 20
 
 local JOB_OPTIONS = {
    batch = { type = "duration", default = "1s",
-      help = "The batch interval. A batch begins at each multiple of it." },
+      help = "The batch interval. A batch begins at each multiple of it. A command such as "
+         .. "`reload` can [split a long one](reloading.md#with-a-long-batch-interval)." },
    workers = { type = "integer", min = 1, max = 256,
       otherwise = "one for each core, within [a CPU quota](service.md#in-a-container)",
       help = "The number of worker threads. It does not affect the results." },

@@ -126,7 +126,7 @@ return {
             can = { delivery = "exactly once", in_cluster = "forwarded", writes_folder = true },
          },
          save_as_text_files = {
-            is = "output", code = "output:save_as_text_files",
+            is = "output", code = "output:save_as_text_files", depends_on = "batches",
             summary = "Writes each batch as text into a new folder, `PREFIX-TIME` or "
                .. "`PREFIX-TIME.SUFFIX`, as Spark does.",
             parameters = {

@@ -13,14 +13,12 @@ function M.trace_keys(plan)
    for _, stage in ipairs(plan.stages) do readings.of(traced, stage.node) end
 end
 
---- Add the findings about functions that read the time. A start has no need to look for them.
+--- Add the findings about functions that read the time.
 ---@param plan table
 function M.trace_clock(plan)
    for _, operator in ipairs(plan.operators) do
       local node = operator.node
-      local functions = { node.fn or false, node.other_fns or false }
-      for _, part in ipairs(node.parts or {}) do functions[#functions + 1] = part.fn end
-      if moments.of(functions).reads_clock then editions.follows("one_clock", node) end
+      if moments.of_step(node).reads_clock then editions.follows("one_clock", node) end
    end
 end
 
