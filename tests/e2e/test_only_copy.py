@@ -74,6 +74,24 @@ def test_a_restore_does_not_warn_of_input_that_can_be_read_again(place):
         .says("sends the rest again").says_not("warning")
 
 
+@pytest.mark.parametrize("step, is_by_clock", [
+    (':key_by("d"):alert { silent_after = "1h", when = function() return true end }', True),
+    (':filter(function(e) return not mill.passed(e.t) end)', True),
+    (':map(function() return mill.now() end)', True), (':map("d")', False)])
+def test_newer_results_that_depend_on_the_clock_are_set_aside(place, step, is_by_clock):
+    place.write("job.lua", 'local mill = require "tidemill.v2"\nlocal job = mill.job("job")\n'
+                f'job:file_stream("in", {{format = "json"}}){step}:to_files("out")\nreturn job\n')
+    place.write("in/a", '{"d":"old","t":9e12}\n')
+    jobs.run_once(place).exits(0)
+    place.run("backup", "job", "saved").exits(0)
+    place.write("in/b", '{"d":"new","t":9e12}\n')
+    jobs.run_once(place).exits(0)
+    newer = max((place / "out").glob("part-*")).read_text().split()
+    place.run("restore", "saved", "job", "--publish-again").exits(0)
+    jobs.run_once(place).exits(0).says("depend on the machine's clock" if is_by_clock else "removed")
+    check_equal(lines_in(place / "out", ".newer-1/part-*"), newer * is_by_clock, "set aside")
+
+
 def test_newer_rows_of_an_open_file_are_set_aside(place):
     write(place, ':to_files("out", {format = "text", roll = "1h"})')
     feed(place, "old\n").exits(0)

@@ -161,7 +161,7 @@ static int override_folder(struct job *job, struct override *c, struct error *e)
     bool again = c->kind == OVERRIDE_PUBLISH_AGAIN;
     int rc = find_folder(job, c, &folder, e);
     rc = rc == 0 && folder != NULL
-             ? resync_folder(&job->env, folder, again, has_received_input(job->graph), e)
+             ? resync_folder(&job->env, folder, again, why_results_differ(job->graph), e)
              : rc;
     c->is_taken = c->is_taken || rc == 1;
     return rc == 1 ? 0 : rc;

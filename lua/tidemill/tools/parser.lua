@@ -72,8 +72,8 @@ local CHOICES = {
       .. "or is gone. Treat the missing rows as published." },
    { "--publish-again", "FOLDER", "Continue although an output's folder or target was emptied or "
       .. "is gone, but only if no unpublished rows are lost. After restoring a backup: remove "
-      .. "newer results from the folder, and compute them again; if the input cannot be read "
-      .. "again, set them aside." },
+      .. "newer results from the folder, and compute them again; if the job may not repeat "
+      .. "them, set them aside." },
    { "--drop-output", "NAME", "Skip the unpublished rows of an output that the script no longer "
       .. "has. They are kept in the data directory's given_up/." },
    { "--drop-state", "NAME", "Remove the state of an operator that the script no longer has." },

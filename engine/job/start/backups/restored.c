@@ -67,7 +67,7 @@ int restored_resync_folders(struct job *job, struct error *e)
     for (uint32_t i = 0; i < folders.count && rc >= 0; i++) {
         if (is_used(job->graph, folders.items[i])) {
             rc =
-                resync_folder(&job->env, folders.items[i], true, has_received_input(job->graph), e);
+                resync_folder(&job->env, folders.items[i], true, why_results_differ(job->graph), e);
         }
     }
     return rc < 0 ? rc : 0;

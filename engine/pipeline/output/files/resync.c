@@ -150,7 +150,7 @@ static int copy_unpublished(void *context, const char *name)
     return rc == 0 ? disk_sync_folder(a->target->disk, folder, a->e) : rc;
 }
 
-static int set_newer_aside(struct missing *m, uint64_t *count)
+static int set_newer_aside(struct missing *m, const char *why, uint64_t *count)
 {
     const struct target *t = &m->target;
     uint64_t epoch = m->give_up.env->epoch;
@@ -164,9 +164,8 @@ static int set_newer_aside(struct missing *m, uint64_t *count)
     uint64_t files = *count + a.copied;
     if (files > 0) {
         log_warn("%s: the results after batch %" PRIu64 " are set aside in %s (%" PRIu64
-                 " %s), because the job cannot read its input again. It repeats only the rows "
-                 "whose input this data directory has; take the others from there",
-                 t->folder, epoch, folder, files, files == 1 ? "file" : "files");
+                 " %s), because %s; take the others from there",
+                 t->folder, epoch, folder, files, files == 1 ? "file" : "files", why);
     }
     return rc;
 }
@@ -185,7 +184,7 @@ static int remove_newer(struct missing *m, uint64_t *count)
 
 /* Removes the results after the backup's epoch. The rewind is noted first, so that a kill cannot
  * hide it. The mark may be old or missing, so the files count too. @param count  out: of files */
-static int go_back(struct missing *m, bool keeps_newer, uint64_t *count)
+static int go_back(struct missing *m, const char *why_kept, uint64_t *count)
 {
     const struct output_env *env = m->give_up.env;
     int rc = m->mark.epoch > env->epoch ? 1 : target_has_later(&m->target, env->epoch, m->e);
@@ -195,7 +194,7 @@ static int go_back(struct missing *m, bool keeps_newer, uint64_t *count)
     if (rc < 0) {
         return rc;
     }
-    return keeps_newer ? set_newer_aside(m, count) : remove_newer(m, count);
+    return why_kept != NULL ? set_newer_aside(m, why_kept, count) : remove_newer(m, count);
 }
 
 /* The target keeps no `ids`: open files are checked without the mark, which may be a copy's. */
@@ -214,15 +213,15 @@ static int look_at_folder(struct missing *m)
     return m->is_lost ? 0 : rc;
 }
 
-int resync_folder(const struct output_env *env, const char *folder, bool again, bool keeps_newer,
-                  struct error *e)
+int resync_folder(const struct output_env *env, const char *folder, bool again,
+                  const char *why_kept, struct error *e)
 {
     struct missing m = {.e = e};
     m.target = target_of(env->disk, folder, env->store_id);
     uint64_t removed = 0;
     give_up_begin(&m.give_up, env);
     int rc = look_at_folder(&m);
-    rc = rc == 0 && again && !m.is_lost ? go_back(&m, keeps_newer, &removed) : rc;
+    rc = rc == 0 && again && !m.is_lost ? go_back(&m, why_kept, &removed) : rc;
     rc = rc == 0 && again ? waiting_bring_back(env, &m.target, e) : rc;
     rc = rc == 0 ? open_file_each(env->store, check_open_file, &m, e) : rc;
     rc = rc == 0 ? give_up_manifests(&m.give_up, note_missing, &m, e) : rc;
@@ -238,7 +237,7 @@ int resync_folder(const struct output_env *env, const char *folder, bool again, 
         rc = rc == 0 ? 1 : rc;
     }
     if (rc >= 0 && again && m.is_lost) { /* only now is there a STORE to note the rewind in */
-        rc = go_back(&m, keeps_newer, &removed);
+        rc = go_back(&m, why_kept, &removed);
         rc = rc == 0 ? 1 : rc;
     }
     give_up_end(&m.give_up);

@@ -22,10 +22,10 @@
 /**
  * @param folder  as META has it (target_each)
  * @param again  --publish-again
- * @param keeps_newer  the input cannot be read again, so newer results are not deleted. They move
- *                     to FOLDER/.newer-N, with a copy of the unpublished files
+ * @param why_kept  from why_results_differ. Unless NULL, newer results are not deleted. They move
+ *                  to FOLDER/.newer-N, with a copy of the unpublished files
  * @return 1: the folder belongs to the store again; 0: nothing to do; MILL_EREFUSED with the rows
  *         that are gone; an error of the disk or the store
  */
-int resync_folder(const struct output_env *env, const char *folder, bool again, bool keeps_newer,
-                  struct error *e);
+int resync_folder(const struct output_env *env, const char *folder, bool again,
+                  const char *why_kept, struct error *e);

@@ -144,7 +144,7 @@ static int refuse_later(const struct scan *scan)
                      ", but the data directory ends at batch %" PRIu64
                      ": it is older than its results, as a backup is. Restore the newer data "
                      "directory; or go on with --publish-again %s, which removes the newer results "
-                     "to compute them again, or sets them aside if the input cannot be read again; "
+                     "to compute them again, or sets them aside if the job may not repeat them; "
                      "or start over with --fresh, which removes all results",
                      folder, scan->newest, scan->epoch, folder);
 }

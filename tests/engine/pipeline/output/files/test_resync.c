@@ -12,7 +12,7 @@
 static int reclaim(struct output_world *w, bool again)
 {
     w->error = (struct error){0};
-    return resync_folder(&w->env, "out", again, false, &w->error);
+    return resync_folder(&w->env, "out", again, NULL, &w->error);
 }
 
 /* An epoch is committed and not published. */
