@@ -133,12 +133,22 @@ static bool is_forwarded(const struct job *job, const char *name, struct buffer 
     return is_found;
 }
 
+/* A backup from before the output was added does not know its target, which has a mark. */
+static bool is_on_server(const struct graph *g, const char *name)
+{
+    bool is = false;
+    for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
+        is = is || (output_ops_of(o)->remote != NULL && text_same_path(o->target, name));
+    }
+    return is;
+}
+
 /* @param folder  out: as META has it, owned by the caller; NULL: the override names a remote
  * target, whose output applies the override (pipeline/output/remote.h) */
 static int find_folder(struct job *job, const struct override *c, char **folder, struct error *e)
 {
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
-    if (is_forwarded(job, c->name, &names)) {
+    if (is_forwarded(job, c->name, &names) || is_on_server(job->graph, c->name)) {
         return 0;
     }
     struct folder_search search = {c->name, &names, NULL};
