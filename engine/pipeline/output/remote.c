@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/doubts.h"
+#include "pipeline/output/files/waiting.h"
 #include "pipeline/output/forms/spool.h"
 #include "pipeline/output/published_epoch.h"
 
@@ -83,6 +84,11 @@ int remote_open(struct output *o, struct error *e)
     bool is_new = o->env->epoch > 0 && r->stored.address == 0 && r->stored.prepared == 0;
     if (rc == 0 && is_new && !o->graph->has_current_rows) { /* else a new ledger sends all rows */
         rc = sync_notes_add(&r->sync, SYNC_NEW, e);
+    }
+    /* The mark may fit only because an earlier restore has replaced it. */
+    if (rc == 0 && settings_flag(&o->graph->current, "syncs") &&
+        disk_has(o->env->disk, o->env->data_folder, WAITING_FOLDER, NULL) == 1) {
+        rc = sync_notes_add(&r->sync, SYNC_RESTORED, e);
     }
     return rc == 0 ? row_counts_load(&r->counts, o->graph, o->env->store, e) : rc;
 }
@@ -282,9 +288,8 @@ int remote_note_lost(struct remote *r, const struct mark *found, struct error *e
                     "--fresh if all input is still there",
                     g->label, g->target);
     }
-    return r->sync.is_sending || sync_notes_add(&r->sync, SYNC_LOST, e) == 0
-               ? 0
-               : (e->code = MILL_EDOWN);
+    bool gets_all = r->sync.is_sending && !r->sync.skips_rows;
+    return gets_all || sync_notes_add(&r->sync, SYNC_LOST, e) == 0 ? 0 : (e->code = MILL_EDOWN);
 }
 
 /* @param was_full  the job has left rows there, so an empty target has lost them */

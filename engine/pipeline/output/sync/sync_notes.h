@@ -13,6 +13,7 @@
  *     owns       "yes", "no", or "if made"; missing: the script does not say
  *     finals     rows that leave the job and stay in the target: "windows", "any"; missing: none
  *     open_ms    with "windows": a window is final so long after it has closed
+ *     earlier_ms with "windows": a row's window begins so much before that of the last stage
  *     keeps_last the target keeps each key's last message
  *     only_adds  with "windows": no row is ever withdrawn
  *     of_pushed  a source gets its input from senders, which do not repeat it
@@ -55,6 +56,7 @@ struct sync_notes {
     atomic_bool is_told;            /**< the user must act, so the reasons are a trouble */
     unsigned told_reasons;          /**< for the coordinator */
     bool is_sending;                /**< the publishing thread is in a sync */
+    bool skips_rows;                /**< that sync does not send the rows that it has found */
     _Atomic uint64_t compared_rows; /**< by that sync, of the job and of the target */
 };
 

@@ -222,6 +222,7 @@ static int send_difference(struct sync *s, struct error *e)
         sync_comparison_close(&c);
         return 1;
     }
+    r->sync.skips_rows = s->counts.same > 0;
     rc = rc == 0 && !s->request.is_check ? delete_extra(s, &c, e) : rc;
     rc = rc == 0 ? note_left_over(s, e) : rc;
     rc = rc == 0 ? write_report(s, e) : rc;
@@ -267,17 +268,19 @@ static int run_sync(struct sync *s, struct error *e)
         return rc;
     }
     rc = prepare(s, e);
+    if (rc == 0 && !s->request.is_check) { /* this sync mends the losses up to now */
+        (void)sync_notes_remove(&r->sync, SYNC_LOST, NULL);
+    }
     r->sync.is_sending = true;
+    r->sync.skips_rows = false;
     rc = rc != 0 ? rc : s->unread == NULL ? send_difference(s, e) : 1;
     rc = rc == 1 ? send_all(s, e) : rc;
     r->sync.is_sending = false;
     if (rc != 0 || s->request.is_check) {
         return rc;
     }
-    /* The rows are out, so these errors must not have them sent again. */
-    (void)sync_notes_remove(&r->sync, SYNC_LOST, NULL);
     remote_note_content(r);
-    if (s->refused > 0) {
+    if (s->refused > 0) { /* the rows are out, so an error must not have them sent again */
         (void)write_report(s, NULL);
     }
     log_outcome(s);
