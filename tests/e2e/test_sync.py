@@ -162,6 +162,17 @@ def test_expired_keys_stay_also_when_the_ttl_is_removed(place, step):
     check_equal(desk.rows(), [(0, 1), (1, 3)], "the table")
 
 
+def test_the_ranks_of_sliding_windows_are_final_only_with_those(place):
+    desk = Desk(place, WINDOWS.replace('tumbling("1h", { emit = "update" })',
+                                       'sliding("3h", "1h", { correct_for = "1h" })')
+                + ":top_keys(1)", BY_WINDOW)
+    desk.once({"id": 1, "t": T0, "n": 1}, {"id": 1, "t": T0 + 2 * HOUR + 5, "n": 1})
+    right = desk.rows()
+    desk.sql("INSERT INTO t (id, window_start, v) SELECT 9, max(window_start), 9 FROM t")
+    desk.sync()
+    check_equal((desk.rows(), len(right)), (right, 2), "the table")
+
+
 def test_values_are_compared_as_the_table_stores_them(place):
     desk = Desk(place, ':key_by("id"):latest()', 'key = "id", units = { at = "ms" }, owns = true')
     desk.sql("CREATE TABLE t (id PRIMARY KEY, n REAL, s TEXT COLLATE NOCASE, at DATETIME, list, "
@@ -254,6 +265,26 @@ def test_the_first_edition_has_a_trouble_until_the_command_has_run(place):
     check("--delete" in troubles(job)[0], "{}", troubles(job))
     desk.sync("--delete")
     check_equal((desk.rows(), troubles(job)), ([(1, "ann")], []), "the table and the troubles")
+
+
+def test_a_second_restore_syncs_although_the_mark_fits(place):
+    desk = Desk(place)
+    lose_two_batches(desk)
+    desk.sync("--check", code=1)  # it replaces the mark
+    desk.restore()
+    desk.once()
+    check_equal(desk.rows(), [(1, "ann")], "the table")
+
+
+def test_a_backup_from_before_an_output_takes_its_target_back(place):
+    desk, right = three_tickets(place)
+    desk.ask("backup", "-q", "j", "saved").exits(0)
+    desk.save(TICKETS, more=f'rows:to_sqlite {{ file = "b.db", table = "u", {TABLE} }}')
+    desk.once(ticket(1))
+    desk.ask("restore", "saved", "j").exits(0)
+    desk.ask("run", "--once", "j.lua").exits(3).says("--publish-again sqlite:u")
+    desk.once(words=["--publish-again", "sqlite:u"])
+    check_equal(desk.rows(), right, "the table")
 
 
 def test_a_restore_takes_back_the_ranks_of_windows_that_close_meanwhile(place):

@@ -124,7 +124,8 @@ int64_t current_rows_open_from(const struct driver *d, uint32_t output)
     OWNED bool *is_seen = memory_zero(g->operator_count + 1, sizeof *is_seen);
     closed_ms = max_i64(0, closed_ms - (int64_t)settings_count_or_zero(current, "open_ms"));
     int64_t from_ms = open_before(g, g->outputs[output].operator_id, closed_ms, is_seen);
-    return from_ms == INT64_MIN ? SYNC_ANY_FINAL : max_i64(from_ms, 0);
+    int64_t earlier_ms = (int64_t)settings_count_or_zero(current, "earlier_ms");
+    return from_ms == INT64_MIN ? SYNC_ANY_FINAL : max_i64(from_ms - earlier_ms, 0);
 }
 
 /* --- the trial --- */

@@ -2,6 +2,7 @@
 local editions = require "tidemill.api.editions"
 local inputs = require "tidemill.api.inputs"
 local rooms = require "tidemill.api.rooms"
+local timing = require "tidemill.api.timing"
 
 local M = {}
 
@@ -42,6 +43,15 @@ local function open_ms_of(output, rows)
       if node.inputs then return 0 end
    end
    return rows.changes.for_ms
+end
+
+--- The windows of top_keys are only the last panes of the sliding windows that its rows show.
+---@param rows table
+---@return number? ms
+local function earlier_ms_of(rows)
+   local window = timing.window_of(rows)
+   return window and window.shown_size and not window.zone and window.shown_size - window.size
+      or nil
 end
 
 --- A hash of what a ledger would notice, if the output had one.
@@ -93,6 +103,7 @@ function M.note(output, rows)
          keeps_last = output.target_rows.keeps_last or nil,
          only_adds = only_adds(output, rows.changes),
          of_snapshots = of_snapshots, of_pushed = of_pushed,
+         earlier_ms = finals == "windows" and earlier_ms_of(rows) or nil,
       }
    end
 end
