@@ -4,6 +4,7 @@ local operator = require "syncs.operator"
 local world = require "world"
 
 local REST_MS, TRIES = 4000, 4
+local OF_JOB, ALL = { "missing", "changed" }, { "missing", "changed", "extra" }
 
 local function fail(format, ...) error("wrong: " .. format:format(...), 0) end
 
@@ -43,25 +44,36 @@ local function judge_final(s, key, row, value)
    fail("the final row %s is %s, and not %s", key, value or "gone", sorted_keys(row.values)[1])
 end
 
+local function judge_foreign(s, rows)
+   for _, key in ipairs(sorted_keys(s.foreign)) do
+      local must_stay = s.job:may_be_final(key)
+         or s.target.is_owned == false and not s.may_delete[key]
+      if must_stay and not rows[key] then fail("the foreign row %s is gone", key) end
+   end
+end
+
+local function sort_wanted(s, found, key, row, value)
+   if row.is_final then
+      found.lost = found.lost + (judge_final(s, key, row, value) and 0 or 1)
+   elseif not row.values[value] then
+      table.insert(value and found.changed or found.missing, key)
+   end
+   if row.values[value] and next(row.values, (next(row.values))) then
+      found.unsure = found.unsure + 1
+   end
+end
+
 --- Compare the target with the oracle.
 ---@return table found lists of keys: `missing`, `changed`, `extra`; and `unsure`, the number of
----   rows that are right but may not be the job's, since several of its rows have their key; and
----   `lost`, that of wrong final rows, which the job may keep a little longer than it must
+---   rows that are right but may not be the job's, since several rows or forms have their key;
+---   and `lost`, that of wrong final rows, which the job may keep a little longer than it must
 local function compare(s, wanted)
    local found = { missing = {}, changed = {}, extra = {}, unsure = 0, lost = 0 }
    local rows = s.target:rows()
-   for _, key in ipairs(sorted_keys(wanted, rows, s.foreign)) do
-      local row, value = wanted[key], rows[key]
-      if s.foreign[key] and not value then
-         if s.job:may_be_final(key) or not s.may_delete[key] and s.target.is_owned == false then
-            fail("the foreign row %s is gone", key)
-         end
-      elseif row and row.is_final then
-         found.lost = found.lost + (judge_final(s, key, row, value) and 0 or 1)
-      elseif row and not row.values[value] then
-         table.insert(value and found.changed or found.missing, key)
-      elseif row then
-         found.unsure = found.unsure + (next(row.values, (next(row.values))) and 1 or 0)
+   judge_foreign(s, rows)
+   for _, key in ipairs(sorted_keys(wanted, rows)) do
+      if wanted[key] then
+         sort_wanted(s, found, key, wanted[key], rows[key])
       elseif not s.job:may_be_final(key) then
          table.insert(found.extra, key)
       elseif not (s.foreign[key] or s.damaged[key] or s.maybe_stale[key]) then
@@ -82,18 +94,23 @@ end
 
 --- Without a command, the target is right, or the job says that it may not be. In v2 it says so
 --- only of rows that it may not delete.
-local function judge_unaided(s, wanted)
-   local found, trouble = compare(s, wanted), world.trouble()
-   local wrong = first_of(found, { "missing", "changed" }, s.unknown)
+local function judge_unaided(s, found)
+   local trouble = world.trouble()
+   local wrong = first_of(found, OF_JOB, s.unknown)
    local extra = s.target.owns ~= false and not s.is_dismissed
       and first_of(found, { "extra" }, s.unknown)
-   local may_keep = not s.target.is_owned or s.is_unsure
-   world.count("troubles", trouble and 1 or 0)
-   if (wrong or extra) and not trouble then fail("%s, and there is no trouble", wrong or extra) end
-   if s.job.edition == 2 and (wrong or extra and not may_keep) then
-      fail("%s, until a command", wrong or extra)
+   local any = wrong or extra
+   if trouble then
+      world.count("troubles")
+   elseif any and not s.is_blind then
+      fail("%s, and there is no trouble", any)
    end
-   return found
+   return wrong, extra
+end
+
+local function judge_healing(s, wrong, extra)
+   local left = wrong or s.target.is_owned and not s.is_unsure and extra
+   if s.job.edition == 2 and left then fail("%s, until a command", left) end
 end
 
 local function judge_check(s, found)
@@ -115,26 +132,26 @@ local function judge_check(s, found)
    world.count("differences", report.missing + report.changed + report.extra)
 end
 
----@return table found
-local function judge_sync(s, wanted)
-   local deletes = s.target.can_be_read and math.random(s.is_unsure and 2 or 5) == 1
-   for key in pairs(deletes and s.foreign or {}) do s.may_delete[key] = true end
-   local before = s.target:rows()
-   operator.sync(s, false, deletes)
-   local after = s.target:rows()
+local function judge_writes(s, wanted, before, after)
    for _, key in ipairs(sorted_keys(before, after)) do
       local is_right = after[key] and wanted[key] and wanted[key].values[after[key]]
       if before[key] ~= after[key] and not is_right and (after[key] or s.job:may_be_final(key)) then
          fail("a sync has changed the row %s to %s", key, after[key] or "nothing")
       end
    end
+end
+
+---@return table found
+local function judge_sync(s, wanted)
+   local deletes = s.target.can_be_read and math.random(4) == 1
+   for key in pairs(s.foreign) do s.may_delete[key] = deletes or s.may_delete[key] end
+   local before = s.target:rows()
+   operator.sync(s, false, deletes)
+   judge_writes(s, wanted, before, s.target:rows())
    local found = compare(s, wanted)
    local is_exact = deletes or s.target.is_owned
-   local wrong = first_of(found, { "missing", "changed", is_exact and "extra" or nil }, {})
+   local wrong = first_of(found, is_exact and ALL or OF_JOB, {})
    if wrong then fail("%s after a sync", wrong) end
-   operator.bring_up(s)
-   local trouble = not found.extra[1] and world.trouble()
-   if trouble then fail("the target is right, and there is a trouble: %s", trouble) end
    found.unsure, found.lost = 0, 0
    return found
 end
@@ -165,13 +182,19 @@ return function(s)
    world.trace(("the watermark is %d"):format(s.job.watermark))
    world.allow_refusal(false)
    local wanted = wanted_rows(s.job)
-   judge_check(s, judge_unaided(s, wanted))
-   local found = judge_sync(s, wanted)
+   local found = compare(s, wanted)
+   judge_healing(s, judge_unaided(s, found))
+   judge_check(s, found)
+   found = judge_sync(s, wanted)
+   operator.bring_up(s)
+   local trouble = not found.extra[1] and s.target:exists() and world.trouble()
+   if trouble then fail("the target is right, and there is a trouble: %s", trouble) end
    judge_check(s, found)
    count_rows(s, wanted)
    for key, row in pairs(wanted) do
       if not row.is_final then s.damaged[key] = nil end
    end
    s.unknown, s.is_loss_unseen, s.is_unsure, s.is_dismissed = {}, false, false, false
+   s.is_blind, s.emptied = false, nil
    for _, key in ipairs(found.extra) do s.unknown[key], s.damaged[key] = true, true end
 end

@@ -11,6 +11,7 @@ local PHASE_STEPS, JUMP_STEPS = 250, 1200 -- no ttl passes within a phase, and e
 
 local function pick(list) return list[random(#list)] end
 
+local EVENT_TIME = ':event_time("time", { max_delay = "2s", idle = "forever" })'
 local SCRIPT = [[
 -- luacheck: ignore
 local mill = require "$module"
@@ -144,26 +145,30 @@ end
 ---@return string script, string body
 function Job:script(output)
    local form = self.forms[#self.forms]
-   local is_timed = not self.graph or self.graph.is_timed
    return (SCRIPT:gsub("%$(%l+)", {
       module = self.edition == 2 and "tidemill.v2" or "tidemill", options = self.options,
-      time = is_timed and ':event_time("time", { max_delay = "2s", idle = "forever" })' or "",
+      time = self.is_timed and EVENT_TIME or "",
       form = form.number, output = output, body = form.body,
    })), ("form = %d\n%s"):format(form.number, form.body)
+end
+
+--- Old keys rest, so no change mends a fault. A key that has expired never returns.
+---@return integer
+function Job:next_id()
+   if self.has_phases and self.step - self.phase_step > PHASE_STEPS then self:jump() end
+   self.step, self.count = self.step + 1, self.count + 1
+   local first = self.has_phases and 100 * self.phase or math.floor(self.count / 8)
+   return first + random(self.key_count)
 end
 
 --- Make a line of the input. Times differ, and are out of order, but none is late.
 ---@return string
 function Job:change()
-   if self.has_phases and self.step - self.phase_step > PHASE_STEPS then self:jump() end
-   self.step, self.count = self.step + 1, self.count + 1
-   local name, ahead = random(3) == 1 and "b" or "a", random(0, 18)
-   local id = random(self.key_count) -- old keys rest, so no change mends a fault
-      + (self.has_phases and 100 * self.phase or math.floor(self.count / 8))
+   local id = self:next_id()
+   local name, ahead = pick { "a", "a", "b" }, random(0, 18)
    local v, ms = random(5) > 1 and random(0, 99), BEGIN_MS + (self.step + ahead) * STEP_MS + ahead
-   local is_timed = not self.graph or self.graph.is_timed
    assert(sqlite.query(self.db, ("INSERT INTO log VALUES ('%s', %d, %s, %d, %d)")
-      :format(name, id, v or "NULL", ms, is_timed and ms or self.count)))
+      :format(name, id, v or "NULL", ms, self.is_timed and ms or self.count)))
    return ('{"n":1,"time":%d,"source":{"table":"%s"},%s}'):format(ms, name,
       v and ('"op":"u","after":{"id":%d,"v":%d}'):format(id, v)
       or ('"op":"d","before":{"id":%d}'):format(id))
@@ -224,6 +229,7 @@ return function(has_rocksdb)
          job[name] = shape[name] or job[name]
       end
    end
+   job.is_timed = not job.graph or job.graph.is_timed
    assert(sqlite.query(job.db, "CREATE TABLE log (name, id, v, t, place)"))
    assert(sqlite.query(job.db, "CREATE VIEW current AS SELECT * FROM "
       .. "(SELECT name, id, v, t, max(place) FROM log GROUP BY name, id) WHERE v IS NOT NULL"))

@@ -4,11 +4,13 @@
 ---
 ---     foreign         rows of another program
 ---     may_delete      those that were there at a `sync --delete`
+---     emptied         rows that the job will miss, unless it finds another one in their table
 ---     unknown         rows that may be wrong without the job knowing
 ---     damaged         rows that may stay wrong, if they become final before a sync
 ---     maybe_stale     likewise, but only by being there
 ---     is_unsure       after --fresh: only the command deletes rows
 ---     is_dismissed    a command may have ended the trouble of a topic that has stale keys
+---     is_blind        the job may not know that it was restored
 ---     is_loss_unseen  the job may not have connected since its target has lost rows
 local audit = require "syncs.audit"
 local make_job = require "syncs.jobs"
@@ -74,6 +76,21 @@ function faults.back_up(s)
    world.count("backups")
 end
 
+--- What a restore may leave wrong. The first edition knows of it only by the mark, which an earlier
+--- restore may have made fit.
+local function excuse_restore(s, backup)
+   local rows = s.target:rows()
+   if not backup.has_table or backup.target_number ~= s.target.number then
+      doubt_ownership(s, true)
+   end
+   if not heals(s) or not s.job.is_windowed then add_keys(s.maybe_stale, rows) end
+   if s.job.edition == 2 then return end
+   for key, value in pairs(backup.rows) do
+      if rows[key] ~= value then s.damaged[key] = true end
+   end
+   s.is_blind, s.was_restored = s.was_restored, true
+end
+
 --- A newer backup counts on final rows that the sync after this restore may delete.
 function faults.restore(s)
    if not s.backups[1] then return faults.back_up(s) end
@@ -83,18 +100,10 @@ function faults.restore(s)
    world.trace(("restore backup %d%s"):format(backup.number,
       publishes_again and " --publish-again" or ""))
    world.restore(backup.number, publishes_again)
-   world.allow_refusal(s.is_loss_unseen or not publishes_again or s.may_be_refused)
-   s.may_be_refused = s.may_be_refused or not publishes_again
+   if not publishes_again then world.allow_refusal(true) end
    world.count("restores")
    while s.job.open_ms and s.backups[index + 1] do table.remove(s.backups) end
-   if not backup.has_table or backup.target_number ~= s.target.number then
-      doubt_ownership(s, true)
-   end
-   local rows = s.target:rows()
-   if not heals(s) or not s.job.is_windowed then add_keys(s.maybe_stale, rows) end
-   for key, value in pairs(s.job.edition == 1 and backup.rows or {}) do
-      s.damaged[key] = s.damaged[key] or rows[key] ~= value or nil
-   end
+   excuse_restore(s, backup)
 end
 
 function faults.start_afresh(s)
@@ -125,10 +134,11 @@ end
 --- The new target lacks the rows that are final already.
 function faults.move_output(s)
    audit(s) -- or rows might wait for the old one
+   s.backups = {}
+   faults.back_up(s)
    add_keys(s.damaged, s.target:rows())
    s.target:move()
-   s.copies, s.foreign, s.may_delete, s.unknown, s.emptied = {}, {}, {}, {}, nil
-   s.backups = {}
+   s.copies, s.foreign, s.may_delete, s.unknown = {}, {}, {}, {}
    reload(s)
    world.count("new_outputs")
 end
@@ -161,8 +171,7 @@ end
 
 function faults.save_target(s)
    s.target:await_turn()
-   table.insert(s.copies, { db = s.target:save(), unknown = copy_of(s.unknown),
-      may_delete = copy_of(s.may_delete), has_table = s.target:exists() })
+   table.insert(s.copies, { db = s.target:save(), unknown = copy_of(s.unknown) })
 end
 
 function faults.restore_target(s)
@@ -172,7 +181,7 @@ function faults.restore_target(s)
    damage(s, "restored_targets", function() s.target:restore(copy.db) end)
    add_keys(s.unknown, copy.unknown)
    if not s.target:is_marked() then doubt_ownership(s, true) end
-   s.is_loss_unseen, s.may_be_refused = true, true
+   s.is_loss_unseen = true
    world.allow_refusal(true)
 end
 
@@ -194,38 +203,48 @@ function faults.edit_row(s)
    add_keys(s.unknown, damage(s, "edited_rows", function() s.target:put(key, value) end))
 end
 
-function faults.audit(s)
-   audit(s)
-   s.may_be_refused, s.emptied = false, nil
-end
+faults.audit = audit
 
 -- --- the history ---
 
 local OF_JOBS = {
-   "kill", "kill", "stop", "back_up", "restore", "restore", "restore", "edit_script", "edit_script",
+   "kill", "kill", "stop", "restore", "restore", "restore", "edit_script", "edit_script",
    "sync", "audit",
 }
 local OF_TABLES = {
-   "drop_table", "empty_table", "save_target", "restore_target", "add_foreign_row",
+   "drop_table", "empty_table", "restore_target", "restore_target", "add_foreign_row",
    "add_foreign_row", "edit_row",
 }
 
 local RARE = { "start_afresh", "move_output" }
 
-local function play_round(s)
+local function write_changes(s, count)
    local lines = {}
-   if s.job.has_phases and random(4) == 1 then s.job:jump() end
-   for i = 1, random(0, 25) do lines[i] = s.job:change() end
-   if lines[1] then operator.write(lines) end
-   if random(4) > 1 then operator.start(s) end
-   world.sleep(random(2) == 1 and random(1500) or 1500)
+   for i = 1, count do lines[i] = s.job:change() end
+   operator.write(lines)
+end
+
+local function choose_fault(s)
    local list = s.target.can_be_read and random(5) <= 2 and OF_TABLES or OF_JOBS
    list = random(20) == 1 and RARE or list
-   faults[list[random(#list)]](s)
-   if not world.is_up() and random(3) == 1 then
-      operator.start(s)
-      operator.kill(true)
-   end
+   return faults[list[random(#list)]]
+end
+
+--- A start may begin with a sync.
+local function disturb_start(s)
+   operator.start(s)
+   if random(4) == 1 then faults.back_up(s) else operator.kill(true) end
+end
+
+local function play_round(s)
+   if s.job.has_phases and random(4) == 1 then s.job:jump() end
+   if random(4) > s.quietness then write_changes(s, random(25)) end
+   if random(4) > 1 then operator.start(s) end
+   world.sleep(math.min(random(3000), 1500))
+   if random(4) == 1 then faults.back_up(s) end
+   if random(4) == 1 and s.target.can_be_read then faults.save_target(s) end
+   choose_fault(s)(s)
+   if not world.is_up() and random(3) == 1 then disturb_start(s) end
 end
 
 return function(seed)
@@ -235,11 +254,11 @@ return function(seed)
    world.make_folder("m/in")
    local s = {
       job = make_job(has_rocksdb), backups = {}, copies = {}, foreign = {}, may_delete = {},
-      unknown = {}, damaged = {}, maybe_stale = {},
+      unknown = {}, damaged = {}, maybe_stale = {}, quietness = random(0, 3),
    }
    s.target = targets.make(s.job)
    operator.deploy(s)
-   operator.write { s.job:change() }
+   write_changes(s, random(30))
    for _ = 1, random(4, 14) do play_round(s) end
    audit(s)
 end

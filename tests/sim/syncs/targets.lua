@@ -37,8 +37,9 @@ function Table:await_turn()
    self:run "COMMIT"
 end
 
+--- A table that a batch of deletions has created has no values yet, and does not count.
 function Table:exists()
-   return sqlite.query(self.db, "SELECT 1 FROM " .. self:name()) ~= nil
+   return sqlite.query(self.db, "SELECT v FROM " .. self:name()) ~= nil
 end
 
 function Table:create()
