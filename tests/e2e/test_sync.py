@@ -197,6 +197,12 @@ def test_a_row_that_the_table_refuses_keeps_its_former_version(place):
     check_equal(desk.rows(), [(k, 1) for k in range(4)], "the table")
 
 
+def test_keys_that_only_the_job_keeps_apart_are_warned_of(place):
+    desk = Desk(place, TOTALS)
+    desk.once({"id": "a", "n": 1}, {"id": 7, "n": 1}).says_not("strings of digits")
+    desk.once({"id": 7, "n": 1}, {"id": "7", "n": 5}).says("both numbers and strings of digits")
+
+
 def test_what_cannot_be_synced_is_refused_with_a_reason(place):
     desk = Desk(place, ':key_by("id"):map_values("owner")')
     desk.ask("sync", "j").exits(1, 2, 3)
@@ -293,7 +299,8 @@ def test_a_restore_takes_back_the_ranks_of_windows_that_close_meanwhile(place):
     desk.ask("backup", "-q", "j", "saved").exits(0)
     desk.once({"id": 2, "t": T0 + HOUR + 1, "n": 3})
     desk.restore()
-    desk.once({"id": 1, "t": T0 + HOUR + 2, "n": 5}, {"id": 3, "t": T0 + 2 * HOUR, "n": 1})
+    desk.once({"id": 1, "t": T0 + HOUR + 2, "n": 5}, {"id": 3, "t": T0 + 2 * HOUR, "n": 1}
+              ).says("are deleted, also those of windows that had closed")
     check_equal(desk.rows("SELECT id, v FROM t"), [(1, 1), (1, 7), (3, 1)], "the table")
 
 

@@ -93,6 +93,7 @@ struct sync_request sync_plan_request(const struct driver *d, uint32_t output, u
         .extra = judge_extra(d->job, r, has_forgotten, wish),
         .open_from_ms =
             spares_windows && wish == NULL ? SYNC_ANY_FINAL : current_rows_open_from(d, output),
+        .is_restored = (reasons & SYNC_RESTORED) != 0,
         .has_forgotten = has_forgotten,
     };
 }

@@ -20,7 +20,8 @@ struct unfilled_columns {
     bool keeps_missing; /**< a null would clear a stored value, so it is not advised */
     bool has_all_units; /**< each column of the option units is known to exist */
     uint64_t row_count;
-    bool is_filled[LIMIT_TABLE_COLUMNS_MAX]; /**< by the column's place in the script */
+    bool is_filled[LIMIT_TABLE_COLUMNS_MAX];  /**< by the column's place in the script */
+    uint8_t key_notes[LIMIT_KEY_COLUMNS_MAX]; /**< of a table: sql/column_notes.c */
 };
 
 /**

@@ -336,6 +336,14 @@ local function tell_of_cluster(options, result)
       or "if the cluster went on after the backup, restore with --publish-again")
 end
 
+---@param aside string
+---@param is_other boolean?
+local function tell_of_aside(aside, is_other)
+   engine.log(is_other and "warn" or "info", ("the previous data is in %s%s"):format(aside,
+      is_other and "; that is another job, one that was started afresh, or a cluster's instance"
+         or "; remove that when the job runs well"))
+end
+
 local function tell_of_restore(options, backup, result, is_other)
    engine.log("info", ("%s is restored from %s, up to batch %d"):format(options.data, backup,
       result.batch))
@@ -344,12 +352,7 @@ local function tell_of_restore(options, backup, result, is_other)
       or not is_other and has_received_input(result.aside)
    local is_lost = is_received and not result.has_only_snapshots
    if is_lost then warn_of_received_input(result, is_other) end
-   if result.aside and (is_other or not is_lost) then
-      engine.log(is_other and "warn" or "info", ("the previous data is in %s%s")
-         :format(result.aside,
-         is_other and "; that is another job, one that was started afresh, or a cluster's instance"
-            or "; remove that when the job runs well"))
-   end
+   if result.aside and (is_other or not is_lost) then tell_of_aside(result.aside, is_other) end
    tell_of_next_start(options, is_received)
 end
 

@@ -61,10 +61,23 @@ local function ask(options)
    return outputs, err, code
 end
 
+--- Outputs without keys are left out beside those that have some.
+---@param outputs table[]
+---@param options table
+---@param has_any boolean
+local function print_reports(outputs, options, has_any)
+   for _, output in ipairs(outputs) do
+      if not (output.skipped and has_any and output.skipped:find("^its target")) then
+         for _, line in ipairs(sync_report.lines(output, options)) do printing.line(line) end
+      end
+   end
+end
+
 ---@param options table data, job, output, check, delete, json, publish_again
----@return integer exit code, string? message
+---@return integer code
+---@return string? message
 function M.main(options)
-   options.name = options.job or "--data " .. options.data
+   options.name = options.job or ("--data " .. options.data)
    local outputs, err, code = ask(options)
    if not outputs then return code or 1, err end
    local is_right, has_any = true, false
@@ -76,11 +89,7 @@ function M.main(options)
    if options.json then
       printing.json(outputs)
    else
-      for _, output in ipairs(outputs) do
-         if not (output.skipped and has_any and output.skipped:find("^its target")) then
-            for _, line in ipairs(sync_report.lines(output, options)) do printing.line(line) end
-         end
-      end
+      print_reports(outputs, options, has_any)
    end
    if not has_any then return 2, "no output keeps the job's current rows by key" end
    return is_right and 0 or 1

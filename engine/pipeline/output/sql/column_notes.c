@@ -70,6 +70,24 @@ static bool doubt_units(const struct columns *c, uint64_t row_count, const char 
     return has_all;
 }
 
+void column_notes_keys(const struct columns *c, struct unfilled_columns *u, const char *label)
+{
+    const unsigned both = NOTE_KEY_NUMBER | NOTE_KEY_DIGITS;
+    for (uint32_t i = 0; i < c->key_count; i++) {
+        unsigned before = u->key_notes[i];
+        u->key_notes[i] |= (uint8_t)(c->keys[i]->notes & both);
+        if (u->key_notes[i] == both && before != both) {
+            OWNED char *topic = text_format("types of the keys of %s", label);
+            doubts_note(
+                topic,
+                "%s: the key \"%s\" gets both numbers and strings of digits. 7 and \"7\" are "
+                "two keys of the job, but overwrite each other in the table; convert the "
+                "key with tostring or mill.number",
+                label, c->keys[i]->name.data);
+        }
+    }
+}
+
 void column_notes_unfilled(const struct columns *c, struct unfilled_columns *u, const char *label)
 {
     if (u->row_count > 0 && !u->has_all_units && settings_text(c->settings, "units") != NULL) {

@@ -67,6 +67,8 @@ enum column_note {
     NOTE_MISSING = 1 << 3,
     NOTE_UNIT = 1 << 4,
     NOTE_NANOSECONDS = 1 << 5,
+    NOTE_KEY_NUMBER = 1 << 6,
+    NOTE_KEY_DIGITS = 1 << 7, /**< a string that spells a whole number */
 };
 
 #define COLUMN_TEXTS 6 /* for columns_learn */

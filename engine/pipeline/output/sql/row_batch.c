@@ -417,8 +417,26 @@ static void replace_earlier_row(struct row_batch *s)
     s->row_of_key[number - 1] = s->count;
 }
 
+static unsigned note_of_key(const struct mill_cell *cell)
+{
+    if (cell->kind != MILL_STRING) {
+        bool is_number =
+            cell->kind == MILL_NUMBER || cell->kind == MILL_INT64 || cell->kind == MILL_UINT64;
+        return is_number ? NOTE_KEY_NUMBER : 0;
+    }
+    struct slice text = cell_slice(cell);
+    size_t digits = 0;
+    while (digits < text.size && text.data[digits] >= '0' && text.data[digits] <= '9') {
+        digits++;
+    }
+    return digits > 0 && digits == text.size ? NOTE_KEY_DIGITS : 0;
+}
+
 static void take_notes(const struct columns *c, const struct row_batch_row *row)
 {
+    for (uint32_t i = 0; i < c->key_count; i++) {
+        c->keys[i]->notes |= note_of_key(row_batch_cell(row, (uint32_t)(c->keys[i] - c->items)));
+    }
     for (uint32_t i = 0; i < c->count; i++) {
         struct column *column = &c->items[i];
         const struct mill_cell *cell = row_batch_cell(row, i);

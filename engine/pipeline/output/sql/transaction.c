@@ -381,6 +381,9 @@ static int write_epochs(struct transaction *t, const struct publication *p, stru
     if (rc == 0) {
         struct remote *r = &t->output->database.remote;
         column_notes_unfilled(&t->columns, &r->unfilled, r->base.graph->label);
+        if (r->base.graph->is_keyed) {
+            column_notes_keys(&t->columns, &r->unfilled, r->base.graph->label);
+        }
     }
     return rc;
 }

@@ -9,7 +9,7 @@
 
 #define SETTING_NAME "sync request"
 
-enum { FLAG_CHECK = 1, FLAG_SUSPECTS = 2, FLAG_ASKED = 4, FLAG_FORGOTTEN = 8 };
+enum { FLAG_CHECK = 1, FLAG_SUSPECTS = 2, FLAG_ASKED = 4, FLAG_FORGOTTEN = 8, FLAG_RESTORED = 16 };
 
 /* Returns a target's name in lower case, after a dot, and without quotes. @owns the caller */
 static char *plain_name(const char *target)
@@ -19,7 +19,7 @@ static char *plain_name(const char *target)
     name[size++] = '.';
     for (const char *at = target + strcspn(target, ":"); *at != '\0' && *at != '/'; at++) {
         if (*at != '"' && (*at != ':' || size > 1)) {
-            name[size++] = (char)tolower((unsigned char)*at);
+            name[size++] = (char)(tolower)((unsigned char)*at);
         }
     }
     return name;
@@ -37,7 +37,8 @@ int sync_request_encode(const struct sync_request *q, const struct settings *of_
                         struct buffer *into)
 {
     int flags = (q->is_check ? FLAG_CHECK : 0) | (q->suspects ? FLAG_SUSPECTS : 0) |
-                (q->is_asked ? FLAG_ASKED : 0) | (q->has_forgotten ? FLAG_FORGOTTEN : 0);
+                (q->is_asked ? FLAG_ASKED : 0) | (q->has_forgotten ? FLAG_FORGOTTEN : 0) |
+                (q->is_restored ? FLAG_RESTORED : 0);
     OWNED char *text = text_format("%d %d %" PRId64, flags, (int)q->extra, q->open_from_ms);
     OWNED_ARENA arena = {0};
     struct settings all =
@@ -67,6 +68,7 @@ bool sync_request_find(const struct manifest *m, struct sync_request *q)
         .is_asked = (flags & FLAG_ASKED) != 0,
         .extra = extra < SYNC_EXTRA_COUNT ? (enum sync_extra)extra : SYNC_EXTRA_UNOWNED,
         .open_from_ms = strtoll(at, NULL, 10),
+        .is_restored = (flags & FLAG_RESTORED) != 0,
         .has_forgotten = (flags & FLAG_FORGOTTEN) != 0,
     };
     return true;

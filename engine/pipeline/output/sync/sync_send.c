@@ -104,6 +104,13 @@ static void log_outcome(const struct sync *s)
                  ", deleted: %" PRIu64,
                  g->label, g->target, n->missing, n->changed, s->deleted);
     }
+    if (s->deleted > 0 && s->request.open_from_ms != SYNC_NONE_FINAL && s->request.is_restored) {
+        OWNED char *list = file_of(s, "json");
+        log_warn("%s: rows that %s got after the backup are deleted, also those of windows that "
+                 "had closed. The job computes them again if their input is still there. %s lists "
+                 "their keys",
+                 g->label, g->target, list);
+    }
     if (trouble != NULL) {
         log_warn("%s: %s", g->label, trouble);
     }

@@ -17,7 +17,7 @@
 #define TIDY_STEPS     (7 * TREND_DAY_MS / TREND_STEP_MS)
 #define FILE_VERSION   2
 #define TRENDS_MAX     (LIMIT_STAGES_MAX + GROWTH_DISKS_MAX)
-#define FILE_BYTES_MAX (2 * TRENDS_MAX * sizeof(struct trend))
+#define FILE_BYTES_MAX (sizeof(struct trend) * 2 * TRENDS_MAX)
 
 /* Tests, trials and forks have no future, and a simulated disk has no size. */
 static bool is_watched(const struct job *job)

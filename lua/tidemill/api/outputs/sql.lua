@@ -159,6 +159,13 @@ local function describe_columns(checked, names, settings)
    return columns
 end
 
+---@param what string
+---@param checked table
+local function check_keyless(what, checked)
+   if checked.keep then options.fail('%s: keep = "last" needs a key', what) end
+   if checked.owns then options.fail("%s: owns needs a key", what) end
+end
+
 --- Add the settings that engine/pipeline/output/sql/columns.h describes.
 local function describe(what, checked, settings)
    settings.columns = checked.columns and column_lines(what, COLUMNS, checked.columns)
@@ -169,8 +176,7 @@ local function describe(what, checked, settings)
    settings.value = checked.value and check_name(what, "value", checked.value)
    settings.create = checked.create
    settings.is_quiet = editions.silences("quiet_outputs") or nil
-   if checked.keep and not checked.key then options.fail('%s: keep = "last" needs a key', what) end
-   if checked.owns and not checked.key then options.fail("%s: owns needs a key", what) end
+   if not checked.key then check_keyless(what, checked) end
    local node = databases.output(what, checked.table, checked.id, settings)
    local names = type(checked.key) == "string" and { checked.key } or checked.key
    function node.follow(input)
