@@ -149,7 +149,7 @@ local function judge_sync(s, wanted)
    operator.sync(s, false, deletes)
    judge_writes(s, wanted, before, s.target:rows())
    local found = compare(s, wanted)
-   local is_exact = deletes or s.target.is_owned
+   local is_exact = deletes or s.target.is_owned and not s.is_unsure
    local wrong = first_of(found, is_exact and ALL or OF_JOB, {})
    if wrong then fail("%s after a sync", wrong) end
    found.unsure, found.lost = 0, 0
@@ -194,7 +194,8 @@ return function(s)
    for key, row in pairs(wanted) do
       if not row.is_final then s.damaged[key] = nil end
    end
-   s.unknown, s.is_loss_unseen, s.is_unsure, s.is_dismissed = {}, false, false, false
+   s.unknown, s.is_loss_unseen, s.is_dismissed = {}, false, false
+   s.is_unsure = s.is_unsure and found.extra[1] ~= nil
    s.is_blind, s.emptied = false, nil
    for _, key in ipairs(found.extra) do s.unknown[key], s.damaged[key] = true, true end
 end
