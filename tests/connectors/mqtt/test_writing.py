@@ -112,3 +112,13 @@ def test_an_idle_connection_may_end_and_a_trial_does_not_end_it(place):
     place.write("in/c", "3\n")
     wait_until(heard.so_far, "the third message")
     running.signal(signal.SIGTERM).wait().exits(0).says_not("closed")
+
+
+def test_a_restore_warns_that_retained_rows_may_be_stale(place):
+    broker = Broker(place)
+    write(place, broker, "retain = true, " + BY_KEY, PAIRS + ":latest()", [["a", 1]])
+    place.run("run", "--once", "job.lua").exits(0)
+    place.run("backup", "-q", "job", "saved").exits(0)
+    place.run("restore", "saved", "job", "--publish-again").exits(0)
+    place.run("run", "--once", "job.lua").exits(0).says("keeps the messages that it got after")
+    check(b"gets only changes" in place.run("sync", "job").exits(2).out, "the way on")
