@@ -138,6 +138,9 @@ function Job:edit()
    else
       form.body, form.sql = ("write(%s%s)"):format(self.lua, tail[1]), tail[2]:format(self.sql)
    end
+   local is_plain = self.is_windowed and not form.body:find("top_keys")
+      and not form.body:find("filter")
+   self.has_only_added = self.has_only_added or is_plain -- a restore then spares its windows
    table.insert(self.forms, form)
 end
 

@@ -8,7 +8,7 @@
 ---     unknown         rows that may be wrong without the job knowing
 ---     damaged         rows that may stay wrong, if they become final before a sync
 ---     maybe_stale     likewise, but only by being there
----     is_unsure       after --fresh: only --delete deletes rows
+---     is_unsure       after --fresh, or some restores: only --delete deletes rows
 ---     is_dismissed    a command may have ended the trouble of a topic that has stale keys
 ---     is_blind        the job may not know that it was restored
 ---     is_loss_unseen  the job may not have connected since its target has lost rows
@@ -104,7 +104,7 @@ function faults.restore(s)
    if not publishes_again then world.allow_refusal(true) end
    world.count("restores")
    while s.job.open_ms and s.backups[index + 1] do table.remove(s.backups) end
-   s.is_unsure = s.is_unsure or backup.is_unsure
+   s.is_unsure = s.is_unsure or backup.is_unsure or s.job.has_only_added
    excuse_restore(s, backup)
 end
 

@@ -80,11 +80,12 @@ local function describe_sources(output)
 end
 
 ---@param output table
----@param changes table
+---@param rows table
 ---@return boolean
-local function only_adds(output, changes)
+local function only_adds(output, rows)
+   local changes = rows.changes
    local keeps_keys = changes.is_plain and not output.target_rows.reads_value
-   return keeps_keys and changes.never_go and not changes.dropped_by or false
+   return keeps_keys and changes.never_go and not (changes.dropped_by or rows.nulls_from) or false
 end
 
 --- Let an output describe its current rows when the job is planned.
@@ -101,7 +102,7 @@ function M.note(output, rows)
          owns = owns or syncs and "if made" or nil,
          finals = finals, open_ms = finals == "windows" and open_ms_of(output, rows) or nil,
          keeps_last = output.target_rows.keeps_last or nil,
-         only_adds = only_adds(output, rows.changes),
+         only_adds = only_adds(output, rows),
          of_snapshots = of_snapshots, of_pushed = of_pushed,
          earlier_ms = finals == "windows" and earlier_ms_of(rows) or nil,
       }
