@@ -495,6 +495,14 @@ def test_a_table_that_somebody_empties_is_noticed(place, edition, is_running):
     check_equal(desk.rows(), [(k, "ann") for k in (2, 3, 4)], "the table")
 
 
+def test_a_missing_table_is_no_lasting_trouble_if_the_job_has_no_rows(place):
+    desk = Desk(place, edition=FIRST)
+    desk.once(ticket(1))
+    desk.once(ticket(1, is_open=False))
+    desk.sql("DROP TABLE t")
+    desk.once().says_not("tidemill sync")
+
+
 def test_a_lost_table_of_windows_is_said_to_lack_the_closed_ones(place):
     desk = Desk(place, WINDOWS, BY_WINDOW)
     close_hours(desk, [0, 1])

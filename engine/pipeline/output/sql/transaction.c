@@ -38,7 +38,9 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     rc = rc == 0 ? schema_check(o, &o->has_table, e) : rc;
     r->has_made = r->has_made || (rc == 0 && !o->has_table);
     rc = rc == 0 ? read_mark(o, found, e) : rc;
-    rc = rc == 0 && !o->has_table ? remote_note_lost(r, found, e) : rc;
+    /* A sync without rows creates no table, so a trouble would come back at each start. */
+    bool may_have_rows = r->sync.is_full || settings_flag(&r->base.graph->current, "syncs");
+    rc = rc == 0 && !o->has_table && may_have_rows ? remote_note_lost(r, found, e) : rc;
     return database_connected(&o->database, found, rc);
 }
 
