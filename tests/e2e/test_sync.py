@@ -413,6 +413,19 @@ def test_a_restore_keeps_closed_windows_whose_input_is_gone(place):
     check_equal((desk.rows(), len(right)), (right, 5), "the table")
 
 
+def test_a_table_of_windows_from_a_backup_loses_its_stale_rows(place):
+    desk = Desk(place, WINDOWS, BY_WINDOW)
+    close_hours(desk, [0])
+    shutil.copy(place / "a.db", place / "old.db")
+    close_hours(desk, [0])
+    right = desk.rows()
+    (place / "old.db").rename(place / "a.db")
+    desk.sql("INSERT INTO t (id, window_start, window_end, v) "
+             "SELECT 9, window_start, window_end, 9 FROM t")
+    desk.once(words=["--publish-again", "sqlite:t"])
+    check_equal(desk.rows(), right, "the table")
+
+
 def test_a_restore_leaves_the_windows_of_pushed_input_to_the_user(place):
     desk = Desk(place, WINDOWS, BY_WINDOW)
     place.write("j.lua", (place / "j.lua").read_text().replace('file_stream("in", ', "stdin("))

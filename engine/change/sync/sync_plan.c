@@ -84,8 +84,8 @@ struct sync_request sync_plan_request(const struct driver *d, uint32_t output, u
         (reasons & SYNC_RESTORED) != 0 && has_finals(r->base.graph) &&
         (settings_flag(current, "only_adds") || settings_flag(current, "of_pushed"));
     bool has_forgotten = is_new || spares_windows || (reasons & SYNC_FORGOT) != 0;
-    unsigned leaves_rows = SYNC_RESTORED | SYNC_FRESH | SYNC_RETURNED | SYNC_LEFT_OVER |
-                           (r->base.ops->remote->reader != NULL ? SYNC_EDITED : 0);
+    unsigned leaves_rows = SYNC_RESTORED | SYNC_OLDER | SYNC_FRESH | SYNC_RETURNED |
+                           SYNC_LEFT_OVER | (r->base.ops->remote->reader != NULL ? SYNC_EDITED : 0);
     return (struct sync_request){
         .is_check = wish != NULL && wish->is_check,
         .is_asked = wish != NULL,

@@ -321,8 +321,8 @@ void remote_note_content(struct remote *r)
 static int note_other_rows(struct remote *r, struct error *e)
 {
     static const unsigned reasons[] = {
-        [MARK_FOREIGN] = SYNC_FRESH, [MARK_AHEAD] = SYNC_RESTORED,  [MARK_DIVERGED] = SYNC_RESTORED,
-        [MARK_MISSING] = SYNC_LOST,  [MARK_BEHIND] = SYNC_RESTORED,
+        [MARK_FOREIGN] = SYNC_FRESH, [MARK_AHEAD] = SYNC_RESTORED, [MARK_DIVERGED] = SYNC_RESTORED,
+        [MARK_MISSING] = SYNC_LOST,  [MARK_BEHIND] = SYNC_OLDER,
     };
     enum mark_verdict verdict = verdict_of(r);
     unsigned reason = reasons[verdict];

@@ -164,7 +164,7 @@ static const char *first_cause(unsigned reasons)
         unsigned reasons;
         const char *text;
     } causes[] = {
-        {SYNC_RESTORED, "the job or the target comes from a backup"},
+        {SYNC_RESTORED | SYNC_OLDER, "the job or the target comes from a backup"},
         {SYNC_FRESH, "it has rows from another data directory, or of a state that was reset"},
         {SYNC_LOST, "it has lost rows"},
         {SYNC_SKIPPED, "rows that waited for it were dropped"},

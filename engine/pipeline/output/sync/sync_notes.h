@@ -29,7 +29,7 @@
 
 /** These bits are stored. */
 enum sync_reason {
-    SYNC_RESTORED = 1 << 0, /**< the job or the target comes from a backup */
+    SYNC_RESTORED = 1 << 0, /**< the job comes from a backup */
     SYNC_FRESH = 1 << 1,    /**< another store, or a state that was reset, has written its rows */
     SYNC_LOST = 1 << 2,     /**< the target has lost rows */
     SYNC_FORGOT = 1 << 3,   /**< it may have rightful rows of the job that the job has forgotten */
@@ -38,7 +38,8 @@ enum sync_reason {
     SYNC_SKIPPED = 1 << 6,   /**< waiting rows were dropped or given up; they may fail again */
     SYNC_HAS_EXTRA = 1 << 7, /**< a sync has left rows that the job does not have */
     SYNC_UNREAD = 1 << 8,    /**< a sync could not look for such rows */
-    SYNC_RETURNED = 1 << 9   /**< the job has run without the output for a while */
+    SYNC_OLDER = 1 << 9,     /**< the target comes from a backup */
+    SYNC_RETURNED = 1 << 10  /**< the job has run without the output for a while */
 };
 
 /** The reasons that another sync without options would not remove. */

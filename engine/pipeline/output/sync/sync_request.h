@@ -30,7 +30,7 @@ struct sync_request {
     enum sync_extra extra;
     /** A row that the job does not have may be final, unless its window begins then or later. */
     int64_t open_from_ms;
-    bool is_restored;   /**< the job or the target comes from a backup */
+    bool is_restored;   /**< the job comes from a backup */
     bool has_forgotten; /**< SYNC_FORGOT holds, until a sync finds no extra row or deletes them */
 };
 
