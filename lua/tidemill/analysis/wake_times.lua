@@ -183,6 +183,14 @@ function Search:returned(site)
    return sum
 end
 
+---@param name any of a function that the script does not define
+---@param sum tidemill.TimeSum? of its arguments
+---@return tidemill.TimeSum?
+local function after_library(name, sum)
+   if CHOOSES[name] or ROUNDS[name] and not (sum and sum.is_scaled) then return sum end
+   return (ROUNDS[name] or name == "fmod") and sum and sum.count ~= 0 and UNKNOWN or PLAIN
+end
+
 ---@param site tidemill.Site
 ---@return tidemill.TimeSum?
 function Search:call(site)
@@ -195,11 +203,19 @@ function Search:call(site)
    local variable = loader and site.frame.sites[loader.at].variable
    local name, sum = variable and variable.name or loader and loader.constant or "", nil
    for n = 2, #site.ins.reads do sum = either(sum, self:operand(site, n)) end
-   if CHOOSES[name] or ROUNDS[name] and not (sum and sum.is_scaled) then return sum end
-   return (ROUNDS[name] or name == "fmod") and sum and sum.count ~= 0 and UNKNOWN or PLAIN
+   return after_library(name, sum)
 end
 
 --- A product keeps its basis, as in `os.time() * 1000`.
+---@param op string MUL or DIV
+---@param a tidemill.TimeSum
+---@param b tidemill.TimeSum
+---@return tidemill.TimeSum
+local function product(op, a, b)
+   if b == PLAIN then return scale(a) end
+   return op == "MUL" and a == PLAIN and scale(b) or UNKNOWN
+end
+
 ---@param site tidemill.Site
 ---@param op string
 ---@param kinds string of the operands: V is a register, N a constant
@@ -210,8 +226,7 @@ function Search:arithmetic(site, op, kinds)
    if kinds == "NV" then a, b = b, a end
    if SIGNS[op] then return add(a, b, SIGNS[op]) end
    if op == "MOD" then return a.count == 0 and PLAIN or UNKNOWN end
-   if b == PLAIN then return scale(a) end
-   return op == "MUL" and a == PLAIN and scale(b) or UNKNOWN
+   return product(op, a, b)
 end
 
 ---@param site tidemill.Site

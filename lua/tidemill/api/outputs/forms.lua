@@ -168,6 +168,14 @@ local function add_columns(node, checked, by, rows)
    }
 end
 
+--- The folders in which an output looks for its old files.
+---@param checked table its options
+---@param by table? its partitions
+---@return string?
+local function levels_to_expire(checked, by)
+   return (checked.keep or checked.keep_max) and by and partitions.levels_of(by)
+end
+
 --- Add to an output's description what its options need. Plain rows need nothing.
 ---@param what string the method
 ---@param node table see outputs.lua
@@ -181,8 +189,7 @@ function M.apply(what, node, checked, always)
    if not (always or is_table or is_converted(node, checked, by)) then return node end
    local settings = node.settings or {}
    settings.extension, settings.partitions = extension_of(checked, node.encoder), by and by.text
-   settings.partition_levels = (checked.keep or checked.keep_max) and by
-      and partitions.levels_of(by)
+   settings.partition_levels = levels_to_expire(checked, by)
    node.settings, node.detail = settings, checked.format
    if node.encoder then return (apply_encoder(what, node, by)) end
    if is_table then
