@@ -20,7 +20,7 @@ end
 --- Load the script that the next start would run, with the values of the last run.
 ---@param options table data, script, texts
 ---@param wants_stored boolean? take the script that ran last, and not its file
----@return userdata? launch
+---@return any launch
 ---@return table|string plan or why it cannot be loaded
 ---@return boolean|integer whether it is the stored script; or an exit code
 function M.prepare(options, wants_stored)

@@ -213,6 +213,17 @@ static int look_at_folder(struct missing *m)
     return m->is_lost ? 0 : rc;
 }
 
+/* @return 1, or an error */
+static int take_mark_over(struct missing *m, const struct output_env *env, bool again)
+{
+    m->target.ids = env->ids;
+    if (again && m->is_of_copy) {
+        folder_mark_warn_of_copy(&m->target, m->mark.epoch);
+    }
+    int rc = folder_mark_take_over(&m->target, m->e);
+    return rc == 0 ? 1 : rc;
+}
+
 int resync_folder(const struct output_env *env, const char *folder, bool again,
                   const char *why_kept, struct error *e)
 {
@@ -229,12 +240,7 @@ int resync_folder(const struct output_env *env, const char *folder, bool again,
         rc = again && m.files > 0 ? refuse(&m) : claim_again(&m);
     }
     if (rc >= 0 && (m.is_of_copy || (m.mark.is_swept && m.files > 0))) {
-        m.target.ids = env->ids;
-        if (again && m.is_of_copy) {
-            folder_mark_warn_of_copy(&m.target, m.mark.epoch);
-        }
-        rc = folder_mark_take_over(&m.target, e);
-        rc = rc == 0 ? 1 : rc;
+        rc = take_mark_over(&m, env, again);
     }
     if (rc >= 0 && again && m.is_lost) { /* only now is there a STORE to note the rewind in */
         rc = go_back(&m, why_kept, &removed);
