@@ -120,7 +120,7 @@ TIMERS = """lines:key_by(function(line) return line end):map_with_state(function
    end
    state:wake_at(s.due)
    state:wake_at(mill.now() + 1, "named")
-   state:wake_at(mill.now() + 1800 * 1000, "later")
+   state:wake_at(mill.now() + 5400 * 1000, "later") -- the first batch time is up to 1h behind
    state:wake_at(state.time + 1800 * 1000, "by the call")
    state:wake_at(%d, "at a date")
 end):named("timers"):to_files("out")"""
