@@ -1,9 +1,8 @@
 """Upserts into PostgreSQL, against psql with COPY and ON CONFLICT. Both read the same CSV files."""
-import atexit
 import random
-import runpy
 
-from .places import BENCH, ROOT
+from . import databases
+from .places import BENCH
 from .programs import call, run, scratch
 from .report import Measure
 from .workloads import MEMORY, Workload
@@ -34,13 +33,9 @@ class PostgresUpsert(Workload):
     measures = [RATE, MEMORY]
 
     def prepare(self):
-        kind = runpy.run_path(str(ROOT / "tests/databases/servers.py"))["Postgres"]
-        if not (kind.programs / "initdb").exists():
+        if not databases.has_postgres():
             return "PostgreSQL is not installed; tools/setup --for-all-tests does that"
-        server = kind(settings=["autovacuum=off"])
-        atexit.register(server.close)
-        self.url = f"postgres://mill@127.0.0.1:{server.start().port}/postgres"
-        self.psql = [kind.programs / "psql", "-XAtq", "-vON_ERROR_STOP=1", self.url]
+        self.url, self.psql = databases.start_postgres()
         self.count = self.sizes.events // 10
         self.write_input()
         return None

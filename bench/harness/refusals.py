@@ -1,15 +1,13 @@
 """What one bad row in each 1,000 costs, for each way in which a database can refuse it."""
-import atexit
 import contextlib
 import json
 import pathlib
 import random
-import runpy
-import shutil
 import sqlite3
 from typing import Any
 
-from .places import BENCH, ROOT
+from . import databases
+from .places import BENCH
 from .postgres import RATE
 from .programs import call, run, scratch
 from .workloads import Result, Workload
@@ -49,16 +47,11 @@ class Refusals(Workload):
     is_only_named = True
 
     def prepare(self) -> str | None:
-        servers = runpy.run_path(str(ROOT / "tests/databases/servers.py"))
-        if not (servers["Postgres"].programs / "initdb").exists() or not shutil.which("redis-cli"):
+        if not (databases.has_postgres() and databases.has_redis()):
             return "PostgreSQL or Redis is not installed; tools/setup --for-all-tests does that"
-        postgres, redis = servers["Postgres"](settings=["autovacuum=off"]), servers["Redis"]()
-        atexit.register(postgres.close)
-        atexit.register(redis.close)
-        self.url = f"postgres://mill@127.0.0.1:{postgres.start().port}/postgres"
-        self.psql = [postgres.programs / "psql", "-XAtq", "-vON_ERROR_STOP=1", self.url, "-c"]
-        self.redis_port = redis.start().port
-        self.redis = ["redis-cli", "-h", "127.0.0.1", "-p", str(self.redis_port)]
+        self.url, psql = databases.start_postgres()
+        self.psql = [*psql, "-c"]
+        self.redis_port, self.redis = databases.start_redis()
         call([*self.redis, "ACL", "SETUSER", "job", "on", "nopass", "+@all", "~tidemill_*", "~r1:*"])
         self.thousands = max(1, self.sizes.events // 20000)
         self.inputs = {rows: self.write_input(rows) for rows in ("clean", "bad")}

@@ -1,13 +1,12 @@
 """`tidemill sync --check` of a table, beside the run that has written it."""
-import atexit
 import contextlib
 import json
 import random
-import runpy
 import sqlite3
 from typing import Any
 
-from .places import BENCH, ROOT
+from . import databases
+from .places import BENCH
 from .programs import call, run, scratch
 from .report import Measure
 from .workloads import MEMORY, Result, Workload
@@ -27,17 +26,12 @@ class SyncCheck(Workload):
     is_only_named = True
 
     def prepare(self) -> str | None:
-        servers = runpy.run_path(str(ROOT / "tests/databases/servers.py"))
-        if not (servers["Postgres"].programs / "initdb").exists():
-            return "PostgreSQL is not installed; tools/setup --for-all-tests does that"
-        postgres, redis = servers["Postgres"](settings=["autovacuum=off"]), servers["Redis"]()
-        self.addresses = {}
-        for kind, server, url in (("postgres", postgres, "postgres://mill@127.0.0.1:{}/postgres"),
-                                  ("redis", redis, "redis://127.0.0.1:{}")):
-            atexit.register(server.close)
-            self.addresses[kind] = url.format(server.start().port)
-        self.psql = [postgres.programs / "psql", "-XAtq", self.addresses["postgres"], "-c"]
-        self.redis = ["redis-cli", "-p", redis.port]
+        if not (databases.has_postgres() and databases.has_redis()):
+            return "PostgreSQL or Redis is not installed; tools/setup --for-all-tests does that"
+        url, psql = databases.start_postgres()
+        port, self.redis = databases.start_redis()
+        self.psql = [*psql, "-c"]
+        self.addresses = {"postgres": url, "redis": f"redis://127.0.0.1:{port}"}
         self.folders: dict[str, Any] = {}
         self.count = self.sizes.events // 10
         self.write_input()
