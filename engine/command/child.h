@@ -7,8 +7,8 @@
  *       └── it ended well, or was stopped
  *
  * A child is *failing* while it waits, and after two failures in a row until it has run for a
- * minute. Meanwhile this process keeps a file in memory open, whose name is CHILD_FAILING and the
- * child's name. Other processes see that in /proc, and a kill leaves nothing behind.
+ * minute. During that time, this process holds a memfd named CHILD_FAILING plus the child's name.
+ * `tidemill health` finds it in /proc. The kernel removes it if this process is killed.
  *
  * It shares standard output and standard error, and has an empty standard input.
  *

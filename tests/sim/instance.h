@@ -42,7 +42,7 @@ struct instance {
     struct process *process;                            /**< NULL: it is down */
     int result;                                         /**< of the last process that was stopped */
     bool has_reloaded;    /**< the last reload that it was asked for has taken over */
-    struct buffer answer; /**< of the last call or sync; empty: there is none */
+    struct buffer answer; /**< the reply to the last call or sync; empty if it got no reply */
 };
 
 /** Make the machine's folder. Its script is job.lua there. */

@@ -74,7 +74,8 @@ static int64_t first_open_start(const struct graph_stage *s, int64_t closed_ms)
                                : closed_ms - w->size_ms + 1;
 }
 
-/* The same for the nearest windows before an operator; INT64_MIN: there are none. */
+/* Returns the latest first_open_start of the nearest windows before an operator, or INT64_MIN if
+ * it follows no windows. */
 static int64_t open_before(const struct graph *g, uint32_t id, int64_t closed_ms, bool *is_seen)
 {
     const struct graph_operator *o = &g->operators[id];

@@ -190,7 +190,7 @@ int sync_forms_note_changes(const struct job *job, struct error *e)
         unsigned reasons =
             (job->changes.has_graph && follows_reset(job, g->operator_id, is_seen) ? SYNC_FRESH
                                                                                    : 0u) |
-            (takes_time_back && settings_text(&g->current, "finals") != NULL ? SYNC_FORGOT : 0u);
+            (takes_time_back && output_has_finals(g) ? SYNC_FORGOT : 0u);
         rc = sync_notes_add(&r->sync, reasons, e);
     }
     return rc;

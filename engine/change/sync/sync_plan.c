@@ -2,17 +2,12 @@
 
 #include "change/sync/current_rows.h"
 
-static bool has_finals(const struct graph_output *g)
-{
-    return settings_text(&g->current, "finals") != NULL;
-}
-
 /* After a restore, the target may have the only copy of results that have become final. */
 bool sync_plan_is_automatic(const struct graph_output *g, unsigned reasons)
 {
-    bool would_lose =
-        (reasons & SYNC_RESTORED) != 0 && has_finals(g) && settings_flag(&g->current, "of_pushed");
-    return settings_flag(&g->current, "syncs") && reasons != SYNC_SKIPPED && !would_lose;
+    bool would_lose = (reasons & SYNC_RESTORED) != 0 && output_has_finals(g) &&
+                      settings_flag(&g->current, "of_pushed");
+    return output_syncs_itself(g) && reasons != SYNC_SKIPPED && !would_lose;
 }
 
 /* A job first reads what its forerunner had read, so that no row goes and comes back. But a
@@ -27,8 +22,9 @@ bool sync_plan_is_ripe(const struct driver *d, uint32_t output, unsigned reasons
         c.lag.is_empty = false; /* such a source may never get input */
         has_caught_up = has_caught_up && catch_up_is_done(&c);
     }
-    bool waits = (reasons & SYNC_FRESH) != 0 ||
-                 ((reasons & SYNC_RESTORED) != 0 && !has_finals(&d->job->graph->outputs[output]));
+    bool waits =
+        (reasons & SYNC_FRESH) != 0 ||
+        ((reasons & SYNC_RESTORED) != 0 && !output_has_finals(&d->job->graph->outputs[output]));
     return !waits || has_caught_up || (d->epochs_run > 0 && d->epoch.kind == EPOCH_END_OF_INPUT);
 }
 
@@ -81,7 +77,7 @@ struct sync_request sync_plan_request(const struct driver *d, uint32_t output, u
     /* Windows may have closed after the backup, and their input may be gone. Their rows are taken
      * back only where some may be stale, and all can be computed again. */
     bool spares_windows =
-        (reasons & SYNC_RESTORED) != 0 && has_finals(r->base.graph) &&
+        (reasons & SYNC_RESTORED) != 0 && output_has_finals(r->base.graph) &&
         (settings_flag(current, "only_adds") || settings_flag(current, "of_pushed"));
     bool has_forgotten = is_new || spares_windows || (reasons & SYNC_FORGOT) != 0;
     unsigned leaves_rows = SYNC_RESTORED | SYNC_OLDER | SYNC_FRESH | SYNC_RETURNED |

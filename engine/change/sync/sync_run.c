@@ -377,13 +377,20 @@ static bool lacks_first_batch(const struct job *job)
 /* An edit is found after the script's first batch, which --once runs only if it has a reason. */
 static void ask_for_first_batch(struct job *job)
 {
-    struct job_changes *c = &job->changes;
-    for (uint32_t i = 0; is_edited(job) && job->data->last.number > 0 && i < job->output_count;
-         i++) {
-        const struct remote *r = remote_at(job, i);
-        c->is_decided = c->is_decided || (r != NULL && r->sync.output != NULL &&
-                                          settings_flag(&r->base.graph->current, "syncs"));
+    if (!is_edited(job) || job->data->last.number == 0) {
+        return;
     }
+    for (uint32_t i = 0; i < job->output_count; i++) {
+        const struct remote *r = remote_at(job, i);
+        if (r != NULL && r->sync.output != NULL && output_syncs_itself(r->base.graph)) {
+            job->changes.is_decided = true;
+        }
+    }
+}
+
+static bool can_sync(const struct runner *r)
+{
+    return job_publishes(&r->now->job) && !r->data.in_memory && r->cluster == NULL;
 }
 
 static bool is_free(const struct runner *r)
@@ -443,8 +450,7 @@ static void note_changes(const struct runner *r)
 {
     const struct job *job = &r->now->job;
     struct error e;
-    if (job_publishes(job) && !r->data.in_memory && r->cluster == NULL &&
-        job->data->last.number > 0 && lacks_first_batch(job) &&
+    if (can_sync(r) && job->data->last.number > 0 && lacks_first_batch(job) &&
         sync_forms_note_changes(job, &e) != 0) {
         log_warn_once("forms", "the job cannot note which outputs need a sync: %s", e.message);
     }
@@ -466,7 +472,7 @@ static int step(struct runner_sync *base, struct runner *r, struct error *e)
     }
     note_changes(r);
     base->is_wanted = s->has_client && (s->asked_count == 0 || s->next < s->asked_count);
-    if (!job_publishes(d->job) || r->data.in_memory || r->cluster != NULL || !is_free(r)) {
+    if (!can_sync(r) || !is_free(r)) {
         bool must_end = r->ending.stop_wanted || ending_has_fault(&r->ending);
         return !base->is_alone ? SYNC_GO_ON : must_end ? SYNC_END_JOB : SYNC_WAIT;
     }

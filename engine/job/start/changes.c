@@ -107,8 +107,7 @@ static const struct identity *find_derived(const struct identity_set *set,
 static bool is_synced(const struct graph_output *g)
 {
     const struct output_ops *ops = output_ops_of(g);
-    return settings_flag(&g->current, "syncs") && ops->remote != NULL &&
-           ops->remote->reader != NULL;
+    return output_syncs_itself(g) && ops->remote != NULL && ops->remote->reader != NULL;
 }
 
 /* Only its derived state knows which rows a target has. Say what it means if that comes or goes. */

@@ -238,7 +238,8 @@ static void warn_of_repeats(struct job *job)
     OWNED_BUFFER names = {.max = OVERRIDE_NAMES_BYTES_MAX};
     for (uint32_t i = 0; i < job->output_count; i++) {
         const struct output *o = job->outputs[i];
-        bool has_marks = o->ops->remote != NULL && ((const struct remote *)o)->has_marks;
+        const struct remote *r = remote_of(job->outputs[i]);
+        bool has_marks = r != NULL && r->has_marks;
         if (o->folder == NULL && !has_marks && o->ops->send == NULL &&
             o->ops != &output_forwarded) {
             override_add_name(&names, o->graph->label);
@@ -252,18 +253,19 @@ static void warn_of_repeats(struct job *job)
     }
 }
 
-/* A mark tells whether its target has got rows since the backup. Any other target may have. */
+/* A target without a mark may have got rows since the backup. So may one whose mark fits, if an
+ * earlier restore has replaced that mark; this counts only where a sync runs by itself. */
 static int note_restored(struct job *job, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
         struct remote *r = remote_of(job->outputs[i]);
         const struct graph_output *g = job->outputs[i]->graph;
-        if (r == NULL || r->has_marks) {
+        if (r == NULL || (r->has_marks && !output_syncs_itself(g))) {
             continue;
         }
         rc = sync_notes_add(&r->sync, SYNC_RESTORED, e);
-        if (r->sync.output == NULL && settings_flag(&g->current, "keeps_last")) {
+        if (!r->has_marks && r->sync.output == NULL && settings_flag(&g->current, "keeps_last")) {
             doubts_note(g->label,
                         "%s: the target keeps the messages that it got after the backup, until "
                         "their rows change again, and no sync can correct them. To get the right "

@@ -9,7 +9,6 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "pipeline/data/doubts.h"
-#include "pipeline/output/files/waiting.h"
 #include "pipeline/output/forms/spool.h"
 #include "pipeline/output/published_epoch.h"
 
@@ -84,11 +83,6 @@ int remote_open(struct output *o, struct error *e)
     bool is_new = o->env->epoch > 0 && r->stored.address == 0 && r->stored.prepared == 0;
     if (rc == 0 && is_new && !o->graph->has_current_rows) { /* else a new ledger sends all rows */
         rc = sync_notes_add(&r->sync, SYNC_NEW, e);
-    }
-    /* The mark may fit only because an earlier restore has replaced it. */
-    if (rc == 0 && settings_flag(&o->graph->current, "syncs") &&
-        disk_has(o->env->disk, o->env->data_folder, WAITING_FOLDER, NULL) == 1) {
-        rc = sync_notes_add(&r->sync, SYNC_RESTORED, e);
     }
     return rc == 0 ? row_counts_load(&r->counts, o->graph, o->env->store, e) : rc;
 }
@@ -280,7 +274,7 @@ int remote_note_lost(struct remote *r, const struct mark *found, struct error *e
     if (found->epoch == 0 || r->sync.output == NULL) {
         return 0;
     }
-    if (settings_text(&g->current, "finals") != NULL) {
+    if (output_has_finals(g)) {
         OWNED char *topic = text_format("%s has lost final rows", g->target);
         doubts_note(topic,
                     "%s: %s has lost its rows. No sync brings back those of closed windows or "
@@ -400,7 +394,7 @@ static int ensure_connected(struct remote *r, struct error *e)
     int rc = r->base.ops->remote->connect(r, &r->mark, e);
     /* A batch that was not confirmed may have emptied the target. A needless sync does no harm,
      * but a needless trouble does. */
-    bool is_sure = r->mark.epoch <= r->published || settings_flag(&r->base.graph->current, "syncs");
+    bool is_sure = r->mark.epoch <= r->published || output_syncs_itself(r->base.graph);
     rc = rc == 0 && r->has_marks ? claim(r, e) : rc;
     rc = rc == 0 ? look_for_rows(r, r->sync.is_full && is_sure, e) : rc;
     if (rc == 0) {

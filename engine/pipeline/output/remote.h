@@ -33,6 +33,8 @@ struct remote;
 struct remote_rest;
 struct sync_reader;
 
+enum remote_content { CONTENT_UNKNOWN, CONTENT_NONE, CONTENT_SOME };
+
 /**
  * Each function may block, but gives up when the target has been silent for some seconds, and asks
  * remote_is_stopped several times a second. The output's label is put before its error message. It
@@ -42,8 +44,6 @@ struct sync_reader;
  *     MILL_EREJECTED  the target does not take these rows. The message will name --skip-epoch
  *     others          end the job, or fail a reload, with their exit code
  */
-enum remote_content { CONTENT_UNKNOWN, CONTENT_NONE, CONTENT_SOME };
-
 struct remote_ops {
     /** Connect, check that the target fits the script, and read its mark. Must not disturb another
      *  store that uses the target. @param found  all zero; stays so if there is no mark */

@@ -82,7 +82,7 @@ static int lua_sync(lua_State *L)
     return 0;
 }
 
-/* answer(): of the sync. Returns the report's path and batch; or nil, and why there is none. */
+/* answer() returns the path and batch of the sync's report, or nil and a reason. */
 static int lua_answer(lua_State *L)
 {
     world_wait();

@@ -76,8 +76,8 @@ int restored_resync_folders(struct job *job, struct error *e)
 void restored_release_targets(struct job *job)
 {
     for (uint32_t i = 0; i < job->output_count; i++) {
-        struct remote *r = (struct remote *)job->outputs[i];
-        if (job->outputs[i]->ops->remote != NULL && r->has_marks) {
+        struct remote *r = remote_of(job->outputs[i]);
+        if (r != NULL && r->has_marks) {
             r->overrides[OVERRIDE_PUBLISH_AGAIN] = true;
             r->was_known = false;
         }

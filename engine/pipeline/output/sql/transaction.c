@@ -14,6 +14,8 @@
 #include "pipeline/output/sql/schema.h"
 #include "pipeline/output/sql/statement.h"
 
+#define ANY_ROW "SELECT 1 FROM %t LIMIT 1"
+
 #define REFUSALS_BYTES MIB /* for one statement */
 #define TRIAL_EPOCHS   32  /* new epochs that an attempt tries after an epoch whose rows all fail */
 
@@ -39,7 +41,7 @@ static int connect_to(struct remote *r, struct mark *found, struct error *e)
     r->has_made = r->has_made || (rc == 0 && !o->has_table);
     rc = rc == 0 ? read_mark(o, found, e) : rc;
     /* A sync without rows creates no table, so a trouble would come back at each start. */
-    bool may_have_rows = r->sync.is_full || settings_flag(&r->base.graph->current, "syncs");
+    bool may_have_rows = r->sync.is_full || output_syncs_itself(r->base.graph);
     rc = rc == 0 && !o->has_table && may_have_rows ? remote_note_lost(r, found, e) : rc;
     return database_connected(&o->database, found, rc);
 }
@@ -51,7 +53,7 @@ static int look(struct remote *r, enum remote_content *content, struct error *e)
     struct columns c;
     OWNED_TEXTS found = {0};
     columns_init(&c, &r->base.graph->settings);
-    OWNED char *query = statement_build(&c, "SELECT 1 FROM %t LIMIT 1");
+    OWNED char *query = statement_build(&c, ANY_ROW);
     columns_deinit(&c);
     int rc = o->has_table ? o->dialect->run(o, query, NULL, 0, &found, e) : MILL_EIO;
     *content = rc != 0 ? CONTENT_UNKNOWN : found.count > 0 ? CONTENT_SOME : CONTENT_NONE;
@@ -395,7 +397,7 @@ static int write_epochs(struct transaction *t, const struct publication *p, stru
 static int note_used(struct transaction *t, const char *written, struct error *e)
 {
     OWNED_TEXTS found = {0};
-    OWNED char *statement = statement_build(&t->columns, "SELECT 1 FROM %t LIMIT 1");
+    OWNED char *statement = statement_build(&t->columns, ANY_ROW);
     int rc = t->columns.has_table ? dialect_run(t->output, statement, NULL, &found, e) : 0;
     struct remote *r = &t->output->database.remote;
     /* After --fresh or a restore, the rows may be the job's own. The mark has columns then. */

@@ -27,6 +27,16 @@
 
 #include "pipeline/output/output.h"
 
+static inline bool output_syncs_itself(const struct graph_output *g)
+{
+    return settings_flag(&g->current, "syncs");
+}
+
+static inline bool output_has_finals(const struct graph_output *g)
+{
+    return settings_text(&g->current, "finals") != NULL;
+}
+
 /** These bits are stored. */
 enum sync_reason {
     SYNC_RESTORED = 1 << 0, /**< the job comes from a backup */
