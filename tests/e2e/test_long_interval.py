@@ -100,6 +100,18 @@ def test_a_new_script_with_a_window_over_batches_begins_with_a_whole_batch(place
     check_waits(job, "reload", *words)
 
 
+def test_a_window_over_batches_that_gets_a_split_interval_is_warned_of(place):
+    job = Job(place, PLAIN)
+    job.command("reload")
+    job.command("stop")
+    warning = r"batch \d+ \(.*\) is only a part of an interval"
+    job.write("e.n * 7")
+    place.run("diff", "./data", "job.lua").says_not(warning)
+    job.script = job.script.replace("return job", WINDOW)
+    job.write("e.n + 0")
+    place.run("run", "--once", "--data", "data", "job.lua").exits(0).says(warning)
+
+
 def test_other_changes_do_not_wait_either(place):
     job = Job(place, PLAIN)
     place.run("state", "./data", "total", "all", "--set", "10").exits(0)

@@ -217,6 +217,24 @@ static void note_fault(struct forked *f, const struct past_batch *b)
     error_clear(&d->fault);
 }
 
+/* A fork cannot join recorded batches: each has its own times, side tables and lookup results. */
+static void note_split(struct forked *f, const struct past_batch *b)
+{
+    const struct graph *g = f->now->job.graph;
+    char time[REACH_TIME_BYTES];
+    if (!f->now->is_new || !g->is_by_batch || f->is_split_said ||
+        b->time_ms % g->options.batch_ms == 0) {
+        return;
+    }
+    f->is_split_said = true;
+    forked_note(&f->out,
+                text_format("batch %" PRIu64 " (%s) is only a part of an interval, since a command "
+                            "such as reload split it, or the option batch was shorter. A step that "
+                            "works on whole batches gets each part by itself, and a window over "
+                            "batches counts the later parts with the next interval",
+                            b->number, reach_time(b->time_ms, time)));
+}
+
 int forked_send_mark(struct forked *f, uint32_t kind, struct error *e)
 {
     return forked_send(&f->out, (struct wire_head){.kind = kind}, (struct slice){NULL, 0}, e);
@@ -271,6 +289,7 @@ static int run_batch(struct forked *f, const struct past_batch *b, struct error 
     }
     bool stops = f->now->driver.fault.code != 0;
     note_fault(f, b);
+    note_split(f, b);
     if (f->data.past != NULL) { /* dead letters use the batch numbers of the fork's past */
         f->out.batch.number = c->record.number;
     }

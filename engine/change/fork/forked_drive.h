@@ -34,6 +34,7 @@ struct forked {
     struct forked_script *next; /* the new script, until its first batch */
     bool is_script_sent;
     bool is_fault_said;
+    bool is_split_said;
     struct forked_story story;
 
     /* Of the running batch. */

@@ -6,7 +6,8 @@
 #include "runtime/run/runner.h"
 #include "runtime/run/runner_internal.h"
 
-#define WHOLE_BATCHES "; it does not end early, because a step works on whole batches"
+#define WHOLE_BATCHES                                                                              \
+    "; it does not end early, because a step works on whole batches, unless you stop the job"
 
 /* A reload reads the running script from the store, which gets it with the first batch. */
 static bool reload_needs_first_batch(const struct runner *r)
