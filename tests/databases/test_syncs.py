@@ -5,14 +5,10 @@ import random
 import pytest
 
 from harness import check, check_equal, wait_until
-from syncing import Desk, counts
+from syncing import BY_WINDOW, HOUR, T0, WINDOWS, Desk, counts, lose_closed_windows
 from targets import Postgres, Redis
 
-HOUR = 3600000
-T0 = 1714557600000
 OWNERS = ':key_by("id"):latest():filter(function(_, t) return t.open end):map_values("n")'
-WINDOWS = """:event_time("t", { max_delay = "0s" }):key_by("id")
-   :tumbling("1h", { emit = "update" }):sum("n")"""
 
 
 class Table(Postgres):
@@ -154,7 +150,7 @@ def test_a_target_that_the_job_has_not_created_keeps_foreign_rows(place, kind):
 
 def test_closed_windows_stay_in_postgres(place):
     target = Table(place)
-    desk = ServedDesk(place, target, WINDOWS, 'key = {"id", "window_start"}, value = "v", create = true')
+    desk = ServedDesk(place, target, WINDOWS, BY_WINDOW)
     for at in (0, HOUR + 5, HOUR + 6):
         desk.once({"id": "a", "t": T0 + at, "n": 1})
     target.sql("INSERT INTO t (id, window_start, window_end, v) "
@@ -171,6 +167,25 @@ def test_closed_windows_stay_in_redis(place):
     target.put(f"stale:{T0 + HOUR}", 1)
     desk.sync()
     check_equal(target.rows(), {f"a:{T0}": 1, f"a:{T0 + HOUR}": 2}, "the rows")
+
+
+def test_a_restore_saves_the_closed_windows_of_postgres(place):
+    target = Table(place)
+    desk = ServedDesk(place, target, WINDOWS + ":top_keys(1)", BY_WINDOW)
+    right = lose_closed_windows(desk, lambda: target.sql("SELECT to_json(t) FROM t ORDER BY v"))
+    desk.once()
+    check_equal(sorted(map(repr, desk.taken_back())), sorted(repr(row) for row, in right),
+                "the saved rows")
+
+
+@pytest.mark.parametrize("kind", [Hash, SortedSet, Strings])
+def test_a_restore_saves_the_closed_windows_of_redis(place, kind):
+    target = kind(place)
+    desk = ServedDesk(place, target, WINDOWS + ":top_keys(1)")
+    right = lose_closed_windows(desk, target.rows)
+    desk.once()
+    saved = {row["key"].removeprefix("t[1]:"): int(row["value"]) for row in desk.taken_back()}
+    check_equal((saved, len(right)), (right, 3), "the saved rows")
 
 
 def test_postgres_compares_values_as_it_stores_them(place):

@@ -9,6 +9,11 @@ from harness import RELEASE
 TICKETS = """:key_by("id"):latest():filter(function(_, t) return t.open end):map_values("owner")"""
 TOTALS = """:key_by("id"):running():sum("n")"""
 TABLE = 'key = "id", value = "v", create = true'
+HOUR = 3600000
+T0 = 1714557600000  # a full hour
+WINDOWS = """:event_time("t", { max_delay = "0s" }):key_by("id")
+   :tumbling("1h", { emit = "update" }):sum("n")"""
+BY_WINDOW = 'key = { "id", "window_start" }, value = "v", create = true'
 
 
 class Desk:
@@ -65,6 +70,11 @@ return job
         """-> the report of the first output"""
         return json.loads(self.ask("sync", "j", "--json", *words).exits(code).out)[0]
 
+    def taken_back(self):
+        """-> the rows that syncs have saved after a restore"""
+        files = sorted((self.place / ".tidemill/j/repairs").glob("taken-back-*.jsonl"))
+        return [json.loads(line) for path in files for line in path.read_text().splitlines()]
+
     def restore(self, backup="saved"):
         shutil.rmtree(self.place / ".tidemill")
         self.ask("restore", backup, "--data", ".tidemill/j", "--publish-again").exits(0)
@@ -87,3 +97,15 @@ def lose_two_batches(desk):
     desk.once(ticket(1, "bob"), ticket(2, "bob"))
     desk.restore()
     desk.add(ticket(1), ticket(2, "bob", False))
+
+
+def lose_closed_windows(desk, read):
+    """Restore a backup that has one open window. After it, that window and the next have closed,
+    and their input is gone. -> read() before the restore"""
+    desk.once({"id": "a", "t": T0, "n": 1})
+    desk.ask("backup", "-q", "j", "saved").exits(0)
+    desk.once(*[{"id": "a", "t": T0 + at, "n": 2} for at in (1, HOUR, 2 * HOUR)])
+    right = read()
+    (desk.place / "in/00002.json").unlink()
+    desk.restore()
+    return right

@@ -8,15 +8,11 @@ import pytest
 
 import stepping
 from harness import DEBUG, check, check_equal, wait_until
-from syncing import TABLE, TICKETS, TOTALS, Desk, counts, lose_two_batches, ticket
+from syncing import (BY_WINDOW, HOUR, T0, TABLE, TICKETS, TOTALS, WINDOWS, Desk, counts,
+                     lose_closed_windows, lose_two_batches, ticket)
 
 FIRST = "tidemill"
 SPOIL = "DELETE FROM t WHERE id = 1; UPDATE t SET v = 'x' WHERE id = 2; INSERT INTO t VALUES (9, 'x')"
-HOUR = 3600000
-T0 = 1714557600000  # a full hour
-WINDOWS = """:event_time("t", { max_delay = "0s" }):key_by("id")
-   :tumbling("1h", { emit = "update" }):sum("n")"""
-BY_WINDOW = 'key = { "id", "window_start" }, value = "v", create = true'
 
 
 def three_tickets(place, **options):
@@ -274,9 +270,11 @@ def test_the_first_edition_has_a_trouble_until_the_command_has_run(place):
 
 
 def test_a_second_restore_syncs_although_the_mark_fits(place):
-    desk = Desk(place)
+    desk = Desk(place, program=DEBUG)
     lose_two_batches(desk)
-    desk.sync("--check", code=1)  # it replaces the mark
+    desk.ask("run", "--once", "j.lua", env={"TIDEMILL_FAILPOINT": "commit_before_write:kill@1"},
+             may_die=True).exits(-9, 137)
+    check_equal(desk.rows("SELECT epoch FROM tidemill_marks"), [(1,)], "the replaced mark")
     desk.restore()
     desk.once()
     check_equal(desk.rows(), [(1, "ann")], "the table")
@@ -300,8 +298,20 @@ def test_a_restore_takes_back_the_ranks_of_windows_that_close_meanwhile(place):
     desk.once({"id": 2, "t": T0 + HOUR + 1, "n": 3})
     desk.restore()
     desk.once({"id": 1, "t": T0 + HOUR + 2, "n": 5}, {"id": 3, "t": T0 + 2 * HOUR, "n": 1}
-              ).says("are deleted, also those of windows that had closed")
+              ).says(r"also final ones \(overwritten: 0, deleted: 1\)")
     check_equal(desk.rows("SELECT id, v FROM t"), [(1, 1), (1, 7), (3, 1)], "the table")
+
+
+@pytest.mark.gate("top")
+@pytest.mark.parametrize("step,kept", [("", 1), (":top_keys(1)", 0)], ids=["plain", "top"])
+def test_a_restore_saves_the_closed_windows_that_it_takes_back(place, step, kept):
+    desk = Desk(place, WINDOWS + step, BY_WINDOW)
+    right = lose_closed_windows(desk, lambda: desk.rows("SELECT window_start, v FROM t"))
+    desk.once().says("copy them from .*/repairs/taken-back-")
+    left = desk.rows("SELECT window_start, v FROM t")
+    saved = [(row["window_start"], row["v"]) for row in desk.taken_back()]
+    check_equal((len(right), len(left)), (3, 1 + 2 * kept), "the number of rows")
+    check_equal(sorted(saved), sorted(set(right) - set(left)), "the saved rows")
 
 
 @pytest.mark.parametrize("loss", ["DROP TABLE t", "DELETE FROM t", None])

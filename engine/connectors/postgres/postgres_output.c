@@ -210,10 +210,18 @@ static int list(struct sql_output *o, const char *query, struct read_back_rows *
                                    e);
 }
 
+static int save(struct sql_output *o, const char *query, const char *keys, struct sync_saved *saved,
+                struct error *e)
+{
+    return postgres_read_back_save(((struct postgres_output *)o)->client, query, keys, saved, e);
+}
+
 static const struct read_back_ops read_back = {
     .key = POSTGRES_KEY,
-    .removal = POSTGRES_REMOVAL,
-    .removal_bytes = 256 * KIB,
+    .selection = "SELECT to_json(t.*) FROM %t t, " POSTGRES_ROWS_OF_KEYS,
+    .removal = "DELETE FROM %t t USING " POSTGRES_ROWS_OF_KEYS,
+    .keys_bytes = 256 * KIB,
+    .save = save,
     .bound = "(SELECT <s|%[($1::text[])[1]%]>)",
     .look_up = look_up,
     .list = list,

@@ -80,9 +80,26 @@ int postgres_read_back_list(struct postgres *client, const char *query,
     }
     int rc = postgres_read_rows(client, query, (const char *const *)arrays.items, arrays.count,
                                 take_listed, &l, e);
-    if (rc == 0 && l.error.code != 0) {
-        *e = l.error;
-        return e->code;
+    return sync_first_error(rc, &l.error, e);
+}
+
+struct saving {
+    struct sync_saved *saved;
+    struct error error;
+};
+
+static void save_row(void *context, const struct pg_result *row)
+{
+    struct saving *s = context;
+    if (s->error.code == 0) {
+        s->error.code = sync_saved_add(s->saved, slice_of(postgres_row_value(row, 0)), &s->error);
     }
-    return rc;
+}
+
+int postgres_read_back_save(struct postgres *client, const char *query, const char *keys,
+                            struct sync_saved *saved, struct error *e)
+{
+    struct saving s = {saved, {0}};
+    int rc = postgres_read_rows(client, query, &keys, 1, save_row, &s, e);
+    return sync_first_error(rc, &s.error, e);
 }

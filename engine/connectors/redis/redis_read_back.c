@@ -4,21 +4,12 @@
 
 #include "connectors/redis/commands.h"
 #include "connectors/redis/multi.h"
+#include "pipeline/data/json/json.h"
 #include "pipeline/output/outbox_rows.h"
 #include "pipeline/output/sync/sync_request.h"
 
 #define ROWS_AT_ONCE 4096
 #define MARK_PREFIX  "tidemill_marks:"
-
-/* Replies have no way to fail, so the first error waits here. */
-static int first_error(int rc, const struct error *waiting, struct error *e)
-{
-    if (rc == 0 && waiting->code != 0) {
-        *e = *waiting;
-        return e->code;
-    }
-    return rc;
-}
 
 /* --- the job's rows --- */
 
@@ -44,11 +35,16 @@ static bool is_same_score(struct slice ours, const char *theirs)
     return strtod(text, NULL) == strtod(theirs, NULL);
 }
 
+static bool is_other_type(const struct redis_reply *error)
+{
+    return text_starts_with(error->text.data, "WRONGTYPE");
+}
+
 /* A key of another type fails, and counts as changed. */
 static bool take_value(void *context, const struct redis_reply *reply)
 {
     struct asking *a = context;
-    if (reply->is_error && !text_starts_with(reply->text.data, "WRONGTYPE")) {
+    if (reply->is_error && !is_other_type(reply)) {
         return false;
     }
     const struct asked_row *row = &a->rows[a->answered++];
@@ -85,7 +81,7 @@ static int ask_all(struct redis *client, struct asking *a, struct error *e)
     a->count = 0;
     commands_clear(&a->commands);
     arena_reset(&a->arena);
-    return first_error(rc, &a->error, e);
+    return sync_first_error(rc, &a->error, e);
 }
 
 static int look_up(struct remote *r, const struct publication *p, struct sync_comparison *c,
@@ -157,7 +153,7 @@ static int scan(struct redis *client, const char *const *command, struct scannin
         for (uint32_t i = 0, ends = 0; (ends += command[i] == NULL) < 2; i++) {
             words[i] = command[i] == NULL ? cursor : command[i];
         }
-        rc = first_error(redis_ask(client, words, NULL, e), &s->error, e);
+        rc = sync_first_error(redis_ask(client, words, NULL, e), &s->error, e);
     } while (rc == 0 && strcmp(s->cursor, "0") != 0);
     redis_take_replies(client, NULL, NULL);
     memory_free(s->cursor);
@@ -250,6 +246,78 @@ static int list_keys(struct remote *r, int64_t open_from_ms, struct sync_compari
     return scan(client, WORDS(verb, key, NULL, "COUNT", "4096"), &s, e);
 }
 
+/* --- saving --- */
+
+struct saving {
+    struct sync_saved *saved;
+    struct slice names[ROWS_AT_ONCE];
+    uint32_t count;
+    uint32_t answered;
+    struct arena arena;
+    struct buffer row;
+    struct error error;
+};
+
+static bool save_value(void *context, const struct redis_reply *reply)
+{
+    struct saving *s = context;
+    if (reply->is_error && !is_other_type(reply)) {
+        return false;
+    }
+    struct slice name = s->names[s->answered++];
+    if (reply->is_error || reply->text.data == NULL || s->error.code != 0) {
+        return true;
+    }
+    buffer_clear(&s->row);
+    json_add_text(&s->row, "{\"key\":");
+    row_view_add_text(name, &s->row);
+    json_add_text(&s->row, ",\"value\":");
+    row_view_add_text(reply->text, &s->row);
+    json_add_text(&s->row, "}");
+    s->error.code = sync_saved_add(s->saved, buffer_slice(&s->row), &s->error);
+    return true;
+}
+
+static int save_some(struct redis *client, const struct commands *c, struct saving *s,
+                     struct error *e)
+{
+    int rc = 0;
+    s->answered = 0;
+    redis_take_replies(client, save_value, s);
+    for (uint32_t i = 0; i < s->count && rc == 0; i++) {
+        struct redis_command removal = commands_removal_of(c, s->names[i]);
+        struct redis_command get = commands_reading_of(c, &removal).get;
+        rc = redis_send(client, get.words, get.count, e);
+    }
+    rc = rc == 0 ? redis_flush(client, e) : rc;
+    redis_take_replies(client, NULL, NULL);
+    s->count = 0;
+    arena_reset(&s->arena);
+    return sync_first_error(rc, &s->error, e);
+}
+
+static int save_rows(struct remote *r, const struct spool *keys, struct sync_saved *saved,
+                     struct error *e)
+{
+    struct redis *client = ((struct redis_output *)r)->client;
+    OWNED struct saving *s = memory_zero(1, sizeof *s);
+    OWNED_SPOOL_READER in = {.spool = keys};
+    struct commands c;
+    int rc = 0;
+    s->saved = saved;
+    s->row.max = SIZE_MAX / 2;
+    commands_init(&c, &r->base.graph->settings, true);
+    while (rc == 0 && (rc = spool_next(&in, e)) == 1) {
+        s->names[s->count++] = arena_slice(&s->arena, in.entry);
+        rc = s->count == ROWS_AT_ONCE ? save_some(client, &c, s, e) : 0;
+    }
+    rc = rc == 0 ? save_some(client, &c, s, e) : rc;
+    commands_deinit(&c);
+    arena_deinit(&s->arena);
+    buffer_deinit(&s->row);
+    return rc;
+}
+
 /* --- deleting --- */
 
 static int remove_keys(struct remote *r, const struct spool *keys, struct error *e)
@@ -268,4 +336,6 @@ static int remove_keys(struct remote *r, const struct spool *keys, struct error 
     return rc == 0 ? redis_flush(client, e) : rc;
 }
 
-const struct sync_reader redis_reader = {look_up, list_keys, remove_keys, list_marks, false};
+const struct sync_reader redis_reader = {
+    look_up, list_keys, save_rows, remove_keys, list_marks, false,
+};

@@ -332,6 +332,22 @@ static void add_object(sqlite3_stmt *row, struct buffer *lines)
     json_make_utf8(lines, start);
 }
 
+int sqlite_each_object(struct sqlite *s, sqlite3_stmt *query,
+                       int (*fn)(void *context, struct slice object, struct error *e),
+                       void *context, struct error *e)
+{
+    OWNED_BUFFER object = {.max = SIZE_MAX / 2};
+    int rc = 0;
+    s->since_us = clock_elapsed_us();
+    while (rc == 0 && (rc = next_row(s, query, e)) == 1) {
+        buffer_clear(&object);
+        add_object(query, &object);
+        rc = fn(context, buffer_slice(&object), e);
+    }
+    lite.reset(query);
+    return rc;
+}
+
 static int add_line(sqlite3_stmt *row, struct buffer *lines)
 {
     add_object(row, lines);

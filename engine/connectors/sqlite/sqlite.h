@@ -48,6 +48,10 @@ int sqlite_execute(struct sqlite *s, struct sqlite3_stmt *statement, struct erro
 int sqlite_each_row(struct sqlite *s, struct sqlite3_stmt *query,
                     int (*fn)(void *context, struct slice text, bool flag, struct error *e),
                     void *context, struct error *e);
+/** Run a query, and pass on its rows as objects of JSON until `fn` fails. */
+int sqlite_each_object(struct sqlite *s, struct sqlite3_stmt *query,
+                       int (*fn)(void *context, struct slice object, struct error *e),
+                       void *context, struct error *e);
 /** An sqlite_execute has failed in a way that cannot be its row's fault, such as a damaged file, or
  *  has ended the transaction. */
 bool sqlite_is_troubled(const struct sqlite *s);

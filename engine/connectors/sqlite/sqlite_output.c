@@ -94,10 +94,18 @@ static int list(struct sql_output *o, const char *query, struct read_back_rows *
     return sqlite_read_back_list(client_of(o), query, bound, fn, context, e);
 }
 
+static int save(struct sql_output *o, const char *query, const char *keys, struct sync_saved *saved,
+                struct error *e)
+{
+    return sqlite_read_back_save(client_of(o), query, keys, saved, e);
+}
+
 static const struct read_back_ops read_back = {
     .key = SQLITE_KEY,
-    .removal = "DELETE FROM %t AS t WHERE " SQLITE_KEY " IN (SELECT value FROM json_each($1))",
-    .removal_bytes = 8 * MIB, /* each statement reads the whole table */
+    .selection = "SELECT * " SQLITE_ROWS_OF_KEYS,
+    .removal = "DELETE " SQLITE_ROWS_OF_KEYS,
+    .keys_bytes = 8 * MIB, /* each statement reads the whole table */
+    .save = save,
     .bound = "?1",
     .look_up = look_up,
     .list = list,

@@ -85,3 +85,22 @@ int sqlite_read_back_list(struct sqlite *client, const char *query, struct read_
     sqlite_forget(shape.main);
     return rc;
 }
+
+static int save_row(void *saved, struct slice row, struct error *e)
+{
+    return sync_saved_add(saved, row, e);
+}
+
+int sqlite_read_back_save(struct sqlite *client, const char *query, const char *keys,
+                          struct sync_saved *saved, struct error *e)
+{
+    struct sqlite3_stmt *prepared = NULL;
+    struct mill_cell list = cell_bytes(MILL_STRING, slice_of(keys));
+    int rc = sqlite_prepare(client, query, &prepared, e);
+    if (rc == 0) {
+        sqlite_bind(prepared, 1, &list, false);
+        rc = sqlite_each_object(client, prepared, save_row, saved, e);
+    }
+    sqlite_forget(prepared);
+    return rc;
+}

@@ -16,7 +16,7 @@
  *     spill/          what does not fit into memory; emptied at every start. A file there has
  *                     no name, or is named KIND-ID, with an id of 16 hexadecimal digits
  *     repairs/        rows that repairs could not correct (job/past/repaired.h), and the
- *                     reports of syncs (pipeline/output/sync/sync_send.h)
+ *                     reports and saved rows of syncs (pipeline/output/sync/sync_send.h)
  *     swap/           only while a repair takes over (store_swap.h)
  *     repair.lock     held by the command that repairs the job (change/reload/repair/lock.h)
  *     FRESH           only while --fresh is at work

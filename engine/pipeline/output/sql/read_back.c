@@ -282,39 +282,55 @@ static int list_keys(struct remote *r, int64_t open_from_ms, struct sync_compari
     return rc;
 }
 
-/* --- deleting --- */
+/* --- the rows of some keys --- */
 
-static int remove_list(struct sql_output *o, const char *statement, struct buffer *list,
-                       struct error *e)
+static int run_for_list(struct sql_output *o, const char *statement, struct buffer *list,
+                        struct sync_saved *saved, struct error *e)
 {
     check(buffer_append(list, "]", sizeof "]") == 0);
-    int rc = o->dialect->run(o, statement, (const char *[]){list->data}, 1, NULL, e);
+    int rc = saved != NULL
+                 ? o->dialect->read_back->save(o, statement, list->data, saved, e)
+                 : o->dialect->run(o, statement, (const char *[]){list->data}, 1, NULL, e);
     buffer_clear(list);
     return rc;
 }
 
-static int remove_keys(struct remote *r, const struct spool *keys, struct error *e)
+/* @param saved  gets the rows; NULL: the statement has none */
+static int run_for_keys(struct sql_output *o, const char *pattern, const struct spool *keys,
+                        struct sync_saved *saved, struct error *e)
 {
-    struct sql_output *o = (struct sql_output *)r;
-    const struct read_back_ops *ops = o->dialect->read_back;
+    size_t list_bytes = o->dialect->read_back->keys_bytes;
     struct columns c;
     bool sent[LIMIT_TABLE_COLUMNS_MAX];
     int rc = read_columns(o, &c, e);
     for (uint32_t i = 0; i < c.count; i++) {
         sent[i] = c.items[i].is_key;
     }
-    OWNED char *statement =
-        rc == 0 && c.has_table ? statement_for(&c, &(struct statement_rows){sent, ""}, ops->removal)
-                               : NULL;
+    OWNED char *statement = rc == 0 && c.has_table
+                                ? statement_for(&c, &(struct statement_rows){sent, ""}, pattern)
+                                : NULL;
     columns_deinit(&c);
     OWNED_BUFFER list = {.max = SIZE_MAX / 2};
     OWNED_SPOOL_READER in = {.spool = keys};
     while (rc == 0 && statement != NULL && (rc = spool_next(&in, e)) == 1) {
         json_add_text(&list, list.size == 0 ? "[" : ",");
         mill_json_raw(&list, in.entry.data, in.entry.size);
-        rc = list.size >= ops->removal_bytes ? remove_list(o, statement, &list, e) : 0;
+        rc = list.size >= list_bytes ? run_for_list(o, statement, &list, saved, e) : 0;
     }
-    return rc == 0 && list.size > 0 ? remove_list(o, statement, &list, e) : rc;
+    return rc == 0 && list.size > 0 ? run_for_list(o, statement, &list, saved, e) : rc;
+}
+
+static int save_rows(struct remote *r, const struct spool *keys, struct sync_saved *saved,
+                     struct error *e)
+{
+    struct sql_output *o = (struct sql_output *)r;
+    return run_for_keys(o, o->dialect->read_back->selection, keys, saved, e);
+}
+
+static int remove_keys(struct remote *r, const struct spool *keys, struct error *e)
+{
+    struct sql_output *o = (struct sql_output *)r;
+    return run_for_keys(o, o->dialect->read_back->removal, keys, NULL, e);
 }
 
 static int list_marks(struct remote *r, struct texts *names, struct error *e)
@@ -322,4 +338,6 @@ static int list_marks(struct remote *r, struct texts *names, struct error *e)
     return dialect_run((struct sql_output *)r, "SELECT output FROM tidemill_marks", NULL, names, e);
 }
 
-const struct sync_reader read_back_reader = {look_up, list_keys, remove_keys, list_marks, true};
+const struct sync_reader read_back_reader = {
+    look_up, list_keys, save_rows, remove_keys, list_marks, true,
+};

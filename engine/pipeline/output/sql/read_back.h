@@ -33,9 +33,14 @@ typedef int (*read_back_key_fn)(void *context, struct slice key, bool is_open, s
 struct read_back_ops {
     /** The pattern (statement.h) of the key of the row `t`, as a JSON array. */
     const char *key;
-    /** The pattern of a statement that deletes the rows of a JSON array $1 of such keys. */
+    /** The patterns of the statements that read and delete the rows of a JSON array $1 of such
+     *  keys. */
+    const char *selection;
     const char *removal;
-    size_t removal_bytes; /**< that $1 should have */
+    size_t keys_bytes; /**< that $1 should have */
+    /** Run the `selection`, and pass on each row as an object of JSON. */
+    int (*save)(struct sql_output *o, const char *query, const char *keys, struct sync_saved *saved,
+                struct error *e);
     /** @return MILL_EREJECTED if any row has a value that the table cannot take */
     int (*look_up)(struct sql_output *o, struct read_back_rows *r, struct error *e);
     /**

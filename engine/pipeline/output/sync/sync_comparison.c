@@ -8,38 +8,11 @@
 #include "pipeline/data/json/json.h"
 #include "pipeline/output/difference.h"
 
-#define PIECE_BYTES     (256 * KIB)
 #define SORT_BYTES      (16 * MIB)
 #define IN_MEMORY_BYTES MIB /* of keys; more are compared on disk */
 #define ENTRY_BYTES     64  /* that a key takes there besides its own */
 
 /* --- files --- */
-
-static int file_begin(struct sync_file *f, const struct disk *disk, char *path, struct error *e)
-{
-    *f = (struct sync_file){.path = path, .file.fd = -1, .waiting.max = SIZE_MAX / 2};
-    return disk_open(disk, path, DISK_CREATE, &f->file, e);
-}
-
-static int file_put(struct sync_file *f, const struct disk *disk, size_t least, struct error *e)
-{
-    if (f->waiting.size == 0 || f->waiting.size < least) {
-        return 0;
-    }
-    int rc = disk_write(disk, &f->file, f->waiting.data, f->waiting.size, f->size, e);
-    f->size += f->waiting.size;
-    buffer_clear(&f->waiting);
-    return rc;
-}
-
-static void file_end(struct sync_file *f, const struct disk *disk)
-{
-    if (f->path != NULL) {
-        disk_close(disk, &f->file);
-    }
-    buffer_deinit(&f->waiting);
-    memory_free(f->path);
-}
 
 static const struct disk *disk_of(const struct sync_comparison *c)
 {
@@ -63,19 +36,21 @@ int sync_comparison_open(struct sync_comparison *c, struct remote *r, const char
         .bucket_sums = memory_zero(SYNC_BUCKETS, sizeof *c->bucket_sums),
     };
     spool_init(&c->extra, c->folder);
+    spool_init(&c->changed, c->folder);
     spool_init(&c->keys[DIFFERENCE_BEFORE], c->folder);
     spool_init(&c->keys[DIFFERENCE_AFTER], c->folder);
     r->sync.compared_rows = 0;
-    int rc = file_begin(&c->rows, disk_of(c), scratch_path(c, "corrections"), e);
-    return rc == 0 ? file_begin(&c->lines, disk_of(c), memory_text(list), e) : rc;
+    int rc = sync_file_open(&c->rows, disk_of(c), scratch_path(c, "corrections"), e);
+    return rc == 0 ? sync_file_open(&c->lines, disk_of(c), memory_text(list), e) : rc;
 }
 
 void sync_comparison_close(struct sync_comparison *c)
 {
     (void)disk_remove(disk_of(c), c->rows.path, NULL);
-    file_end(&c->rows, disk_of(c));
-    file_end(&c->lines, disk_of(c));
+    sync_file_close(&c->rows);
+    sync_file_close(&c->lines);
     spool_deinit(&c->extra);
+    spool_deinit(&c->changed);
     spool_deinit(&c->keys[DIFFERENCE_BEFORE]);
     spool_deinit(&c->keys[DIFFERENCE_AFTER]);
     row_view_destroy(c->view);
@@ -127,7 +102,7 @@ static int list_row(struct sync_comparison *c, struct slice row, const struct sy
         add_json(line, ",\"stored\":", found->stored);
     }
     json_add_text(line, "}\n");
-    return file_put(&c->lines, disk_of(c), PIECE_BYTES, e);
+    return sync_file_put(&c->lines, e);
 }
 
 int sync_comparison_take_row(struct sync_comparison *c, struct slice row,
@@ -144,7 +119,8 @@ int sync_comparison_take_row(struct sync_comparison *c, struct slice row,
     c->counts.changed += is_there;
     c->counts.missing += !is_there;
     row_view_frame(c->view, row, &c->rows.waiting);
-    rc = file_put(&c->rows, disk_of(c), PIECE_BYTES, e);
+    rc = sync_file_put(&c->rows, e);
+    rc = rc == 0 && is_there ? spool_add(&c->changed, found->key.data, found->key.size, e) : rc;
     rc = rc == 0 ? list_row(c, row, found, e) : rc;
     return rc == 0 ? go_on(c, e) : rc;
 }
@@ -198,7 +174,7 @@ static int take_extra(void *context, const struct difference_entry *entry, struc
         row_view_add_text(entry->key, line);
     }
     json_add_text(line, "}\n");
-    int rc = file_put(&c->lines, disk_of(c), PIECE_BYTES, e);
+    int rc = sync_file_put(&c->lines, e);
     return rc == 0 ? spool_add(&c->extra, entry->key.data, entry->key.size, e) : rc;
 }
 
@@ -258,6 +234,21 @@ int sync_comparison_finish(struct sync_comparison *c, struct error *e)
     uint64_t known = c->keys[DIFFERENCE_AFTER].count + c->counts.extra;
     uint64_t listed = c->keys[DIFFERENCE_BEFORE].count;
     c->counts.final = c->has_finals && listed > known ? listed - known : 0;
-    rc = rc == 0 ? file_put(&c->rows, disk_of(c), 0, e) : rc;
-    return rc == 0 ? file_put(&c->lines, disk_of(c), 0, e) : rc;
+    rc = rc == 0 ? sync_file_flush(&c->rows, e) : rc;
+    return rc == 0 ? sync_file_flush(&c->lines, e) : rc;
+}
+
+int sync_comparison_save(struct sync_comparison *c, bool with_extra, char **path, struct error *e)
+{
+    struct remote *r = c->remote;
+    const struct sync_reader *reader = r->base.ops->remote->reader;
+    OWNED char *folder = text_path(r->base.env->data_folder, "repairs");
+    struct sync_saved saved;
+    *path = NULL;
+    int rc = sync_saved_open(&saved, disk_of(c), scratch_path(c, "saved"), e);
+    rc = rc == 0 ? reader->save(r, &c->changed, &saved, e) : rc;
+    rc = rc == 0 && with_extra ? reader->save(r, &c->extra, &saved, e) : rc;
+    rc = rc == 0 && saved.count > 0 ? sync_saved_keep(&saved, folder, path, e) : rc;
+    sync_saved_close(&saved);
+    return rc;
 }

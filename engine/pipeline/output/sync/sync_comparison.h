@@ -17,6 +17,7 @@
 #include "base/spool.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/output/row_view.h"
+#include "pipeline/output/sync/sync_saved.h"
 
 #define SYNC_BUCKETS 65536
 
@@ -28,14 +29,6 @@ struct sync_counts {
     uint64_t final; /**< rows that only the target has, and that may be final */
 };
 
-/** A file that is written in pieces, and not synced. */
-struct sync_file {
-    char *path;
-    struct disk_file file;
-    uint64_t size;
-    struct buffer waiting;
-};
-
 struct sync_comparison {
     struct remote *remote;
     struct row_view *view;
@@ -43,6 +36,7 @@ struct sync_comparison {
     struct sync_file rows;  /**< those that differ, with their framing */
     struct sync_file lines; /**< the list for the user: a line of JSON for each difference */
     struct spool extra;     /**< keys */
+    struct spool changed;   /**< keys */
 
     char *folder;          /**< for scratch files */
     struct spool keys[2];  /**< of the target, and of the job's rows; by enum difference_side */
@@ -67,12 +61,25 @@ struct sync_reader {
      *  @param open_from_ms  as in struct sync_request */
     int (*list_keys)(struct remote *r, int64_t open_from_ms, struct sync_comparison *c,
                      struct error *e);
+    /** Call sync_saved_add with the whole row of each of these keys. */
+    int (*save)(struct remote *r, const struct spool *keys, struct sync_saved *saved,
+                struct error *e);
     /** Delete the rows of these keys. */
     int (*remove)(struct remote *r, const struct spool *keys, struct error *e);
     /** Add the names of all marks that the server has. */
     int (*list_marks)(struct remote *r, struct texts *names, struct error *e);
     bool has_json_keys; /**< else a key is shown as a string */
 };
+
+/** For a reader whose callbacks cannot fail: returns `rc`, or else the error that one has kept. */
+static inline int sync_first_error(int rc, const struct error *kept, struct error *e)
+{
+    if (rc != 0 || kept->code == 0) {
+        return rc;
+    }
+    *e = *kept;
+    return e->code;
+}
 
 /** @param list  path of the list. sync_comparison_close is needed in any case */
 int sync_comparison_open(struct sync_comparison *c, struct remote *r, const char *list,
@@ -87,3 +94,9 @@ int sync_comparison_take_key(struct sync_comparison *c, struct slice key, bool m
                              struct error *e);
 /** After both passes: find the extra keys, and complete the files. */
 int sync_comparison_finish(struct sync_comparison *c, struct error *e);
+/**
+ * After that: save the target's rows that differ (sync_saved.h).
+ * @param path  out: the file, which the caller owns; NULL: there are no such rows
+ * @return as the functions of remote_ops
+ */
+int sync_comparison_save(struct sync_comparison *c, bool with_extra, char **path, struct error *e);

@@ -104,13 +104,6 @@ static void log_outcome(const struct sync *s)
                  ", deleted: %" PRIu64,
                  g->label, g->target, n->missing, n->changed, s->deleted);
     }
-    if (s->deleted > 0 && s->request.open_from_ms != SYNC_NONE_FINAL && s->request.is_restored) {
-        OWNED char *list = file_of(s, "json");
-        log_warn("%s: rows that %s got after the backup are deleted, also those of windows that "
-                 "had closed. The job computes them again if their input is still there. %s lists "
-                 "their keys",
-                 g->label, g->target, list);
-    }
     if (trouble != NULL) {
         log_warn("%s: %s", g->label, trouble);
     }
@@ -143,6 +136,32 @@ static int settle_ownership(struct sync *s, struct error *e)
     return rc;
 }
 
+static bool deletes_extra(const struct sync *s)
+{
+    return s->counts.extra > 0 && s->request.extra >= SYNC_EXTRA_IF_ALONE;
+}
+
+/* The job cannot tell whether it still has the input of the results that it takes back. */
+static int save_finals(const struct sync *s, struct sync_comparison *c, struct error *e)
+{
+    const struct sync_request *q = &s->request;
+    const struct graph_output *g = s->remote->base.graph;
+    if (!q->is_restored || q->is_check || q->open_from_ms == SYNC_NONE_FINAL) {
+        return 0;
+    }
+    OWNED char *path = NULL;
+    int rc = sync_comparison_save(c, deletes_extra(s), &path, e);
+    if (rc == 0 && path != NULL) {
+        log_warn_once(path,
+                      "%s: the job takes back rows that %s got after the backup, also final ones "
+                      "(overwritten: %" PRIu64 ", deleted: %" PRIu64 "). It computes them again if "
+                      "their input is still there. Otherwise copy them from %s",
+                      g->label, g->target, s->counts.changed,
+                      deletes_extra(s) ? s->counts.extra : 0, path);
+    }
+    return rc;
+}
+
 static int compare(struct sync *s, struct sync_comparison *c, struct error *e)
 {
     struct remote *r = s->remote;
@@ -153,14 +172,15 @@ static int compare(struct sync *s, struct sync_comparison *c, struct error *e)
     rc = rc == 0 ? reader->list_keys(r, s->request.open_from_ms, c, e) : rc;
     rc = rc == 0 ? sync_comparison_finish(c, e) : rc;
     s->counts = c->counts;
-    return rc == 0 ? settle_ownership(s, e) : rc;
+    rc = rc == 0 ? settle_ownership(s, e) : rc;
+    return rc == 0 ? save_finals(s, c, e) : rc;
 }
 
 /* The comparison may have taken long, and another store may have adopted the target meanwhile. */
 static int delete_extra(struct sync *s, const struct sync_comparison *c, struct error *e)
 {
     struct remote *r = s->remote;
-    if (s->counts.extra == 0 || s->request.extra < SYNC_EXTRA_IF_ALONE) {
+    if (!deletes_extra(s)) {
         return 0;
     }
     struct mark found = {0};
@@ -305,7 +325,7 @@ static bool is_sync(const struct publication *p)
 bool sync_is_among(const struct publication *first)
 {
     bool is = false;
-    bool is_remote = first->output != NULL && first->output->ops->remote != NULL;
+    bool is_remote = first->output != NULL && remote_of(first->output) != NULL;
     for (const struct publication *p = first; is_remote && p != NULL && !is; p = p->next) {
         is = is_sync(p);
     }
