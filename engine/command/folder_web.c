@@ -254,6 +254,13 @@ static void begin_round(struct folder_web *w)
     end_round_if_complete(w);
 }
 
+static void answer_waiter(struct folder_web *w, struct waiter *x)
+{
+    x->view->answer(w, x->call);
+    STAILQ_REMOVE(&w->waiters, x, waiter, in_all);
+    memory_free(x);
+}
+
 /* A request for metrics that came during a round without them waits for the next round. */
 static void end_round(uv_timer_t *timer)
 {
@@ -261,9 +268,7 @@ static void end_round(uv_timer_t *timer)
     for (struct waiter *x = STAILQ_FIRST(&w->waiters), *next = NULL; x != NULL; x = next) {
         next = STAILQ_NEXT(x, in_all);
         if (w->has_metrics || !x->view->needs_metrics) {
-            x->view->answer(w, x->call);
-            STAILQ_REMOVE(&w->waiters, x, waiter, in_all);
-            memory_free(x);
+            answer_waiter(w, x);
         }
     }
     for (struct listed_script *s = TAILQ_FIRST(&w->scripts); s != NULL; s = TAILQ_NEXT(s, in_all)) {

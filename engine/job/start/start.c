@@ -162,12 +162,13 @@ static struct row_counts *counts_of(struct output *o)
 int job_resume(struct job *job, struct job *other, struct error *e)
 {
     for (uint32_t i = 0; i < job->graph->source_count; i++) {
-        struct source_options o = source_options_of(job, i);
-        if (job->sources[i] == NULL) {
-            check(take_source(&o, other, &job->sources[i]));
-            positions_make_guard(job, i, &job->sources[i]->guard);
-            position_guard_note_records(&job->sources[i]->guard);
+        if (job->sources[i] != NULL) {
+            continue;
         }
+        struct source_options o = source_options_of(job, i);
+        check(take_source(&o, other, &job->sources[i]));
+        positions_make_guard(job, i, &job->sources[i]->guard);
+        position_guard_note_records(&job->sources[i]->guard);
     }
     outputs_close(other);
     OWNED struct row_totals *totals = memory_zero(job->graph->output_count + 1, sizeof *totals);

@@ -136,11 +136,16 @@ static bool is_part_of(struct slice key, bool is_of_sessions, uint32_t shards)
     return (shards >> shard % SHARD_COUNT & 1) != 0;
 }
 
+struct part_span {
+    enum store_family family;
+    uint32_t shards; /* a bit for each */
+};
+
 /* Add the bytes of the parts of large states. Parts do not count as entries. */
-static int add_parts(struct store *s, enum store_family family, uint16_t operator_id,
-                     struct method how, uint32_t shards, struct state_size *size, struct error *e)
+static int add_parts(struct store *s, uint16_t operator_id, struct method how,
+                     struct part_span span, struct state_size *size, struct error *e)
 {
-    bool is_of_sessions = family == STORE_STATE;
+    bool is_of_sessions = span.family == STORE_STATE;
     char bounds[2][STATE_KEY_HEADER_BYTES];
     struct slice key;
     struct slice value;
@@ -151,14 +156,14 @@ static int add_parts(struct store *s, enum store_family family, uint16_t operato
     store_state_header(bounds[0], operator_id, is_of_sessions ? STORE_GROWING_GROUP : 0);
     store_state_header(bounds[1], operator_id,
                        is_of_sessions ? STORE_GROWING_GROUP + SHARD_COUNT : UINT16_MAX);
-    OWNED_ITERATOR *i = store_iterate(s, family, (struct slice){bounds[0], sizeof bounds[0]},
+    OWNED_ITERATOR *i = store_iterate(s, span.family, (struct slice){bounds[0], sizeof bounds[0]},
                                       (struct slice){bounds[1], sizeof bounds[1]});
     while (count < COUNTED_MAX * how.effort && bytes < bytes_max(how) &&
            (rc = store_next(i, &key, &value, e)) == 1) {
         count++;
         bytes += key.size + value.size;
         is_block = !is_of_sessions && expiring_is_block_key(key);
-        bool counts = !is_block && is_part_of(key, is_of_sessions, shards);
+        bool counts = !is_block && is_part_of(key, is_of_sessions, span.shards);
         size->bytes += counts ? (double)(key.size + value.size) : 0;
     }
     size->kind = rc == 1 && !is_block ? SIZE_AT_LEAST : size->kind;
@@ -214,9 +219,11 @@ static int add_groups(struct store *s, uint16_t operator_id, struct method how,
 static int add_rest(struct store *s, uint16_t operator_id, struct method how, uint32_t shards,
                     struct state_size *size, struct error *e)
 {
+    struct part_span of_states = {STORE_PARTS, shards};
+    struct part_span of_sessions = {STORE_STATE, shards};
     int rc = add_expiring(s, operator_id, shards, size, e);
-    rc = rc == 0 ? add_parts(s, STORE_PARTS, operator_id, how, shards, size, e) : rc;
-    return rc == 0 ? add_parts(s, STORE_STATE, operator_id, how, shards, size, e) : rc;
+    rc = rc == 0 ? add_parts(s, operator_id, how, of_states, size, e) : rc;
+    return rc == 0 ? add_parts(s, operator_id, how, of_sessions, size, e) : rc;
 }
 
 static int measure_keys(struct store *s, uint16_t operator_id, struct method how,
