@@ -7,12 +7,12 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "job/start/backups/restored.h"
 #include "job/start/positions.h"
 #include "job/start/source_orders.h"
 #include "pipeline/client/s3/s3.h"
 #include "pipeline/flow/received_input.h"
 #include "pipeline/output/files/resync.h"
-#include "pipeline/output/files/target.h"
 #include "pipeline/output/give_up.h"
 #include "pipeline/output/output.h"
 #include "pipeline/output/remote.h"
@@ -103,23 +103,6 @@ static bool is_about_folder(const struct override *c)
     return c->kind == OVERRIDE_ASSUME_PUBLISHED || c->kind == OVERRIDE_PUBLISH_AGAIN;
 }
 
-/* Looks for a folder in META, which may spell its path differently. */
-struct folder_search {
-    const char *name;
-    struct buffer *names;
-    char *found;
-};
-
-static int scan_folder(void *context, const char *folder)
-{
-    struct folder_search *s = context;
-    override_add_name(s->names, folder);
-    if (s->found == NULL && text_same_path(folder, s->name)) {
-        s->found = memory_text(folder);
-    }
-    return 0;
-}
-
 static bool is_forwarded(const struct job *job, const char *name, struct buffer *names)
 {
     bool is_found = false;
@@ -151,10 +134,15 @@ static int find_folder(struct job *job, const struct override *c, char **folder,
     if (is_forwarded(job, c->name, &names) || is_on_server(job->graph, c->name)) {
         return 0;
     }
-    struct folder_search search = {c->name, &names, NULL};
-    int rc = target_each(job->data->store, scan_folder, &search, e);
-    *folder = search.found;
-    return rc == 0 && search.found == NULL && !remote_notes_have(job->data->store, c->name, &names)
+    OWNED_TEXTS folders = {NULL, 0};
+    int rc = restored_list_folders(job, &folders, e);
+    for (uint32_t i = 0; i < folders.count; i++) {
+        override_add_name(&names, folders.items[i]);
+        if (*folder == NULL && text_same_path(folders.items[i], c->name)) {
+            *folder = memory_text(folders.items[i]);
+        }
+    }
+    return rc == 0 && *folder == NULL && !remote_notes_have(job->data->store, c->name, &names)
                ? override_refuse(c, "folder that this job has written to", &names, e)
                : rc;
 }

@@ -58,12 +58,39 @@ static bool is_used(const struct graph *g, const char *folder)
     return is_found;
 }
 
+static void add_if_claimed(const struct job *job, const char *folder, struct texts *folders)
+{
+    OWNED_TARGET t = target_of(&job->data->disk, folder, job->data->store_id);
+    struct error unused;
+    bool is_known = false;
+    for (uint32_t i = 0; i < folders->count; i++) {
+        is_known = is_known || text_same_path(folders->items[i], folder);
+    }
+    if (!is_known && target_check(&t, &unused) == 0) {
+        texts_add(folders, memory_text(folder));
+    }
+}
+
+int restored_list_folders(const struct job *job, struct texts *folders, struct error *e)
+{
+    const struct graph *g = job->graph;
+    int rc = target_each(job->data->store, add_folder, folders, e);
+    for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
+        if (o->target != NULL && *o->target != '\0' && output_ops_of(o)->remote == NULL) {
+            OWNED char *above = text_folder_of(o->target);
+            add_if_claimed(job, o->target, folders);
+            add_if_claimed(job, above, folders);
+        }
+    }
+    return rc;
+}
+
 /* The first start that is not refused removes waiting/. The folders are the job's from then on. */
 int restored_resync_folders(struct job *job, struct error *e)
 {
     OWNED_TEXTS folders = {NULL, 0};
     int rc = disk_has(&job->data->disk, job->data->path, WAITING_FOLDER, e);
-    rc = rc == 1 ? target_each(job->data->store, add_folder, &folders, e) : rc;
+    rc = rc == 1 ? restored_list_folders(job, &folders, e) : rc;
     for (uint32_t i = 0; i < folders.count && rc >= 0; i++) {
         if (is_used(job->graph, folders.items[i])) {
             rc =

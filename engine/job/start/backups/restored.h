@@ -20,6 +20,11 @@ int restored_ask(const char *data_path, uint64_t store_id, uint64_t epoch, struc
 /** Whether the file still applies. Removes the file if not. */
 bool restored_is_due(const struct data_folder *d);
 /**
+ * List the folders that the store has written to. A backup from before an output was added does not
+ * know that output's folder, but the folder names the store.
+ */
+int restored_list_folders(const struct job *job, struct texts *folders, struct error *e);
+/**
  * Call resync_folder for the output folders, before the outputs are opened.
  * @return as resync_folder, but never 1
  */
