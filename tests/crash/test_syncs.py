@@ -27,5 +27,5 @@ def test_a_kill_after_the_deletion_does_not_lose_the_saved_rows(place):
     desk.ask("run", "--once", "j.lua", env={"TIDEMILL_FAILPOINT": "sync_after_delete:kill@1"},
              may_die=True).exits(-9, 137)
     desk.once()
-    check_equal({(row["window_start"], row["v"]) for row in desk.taken_back()}, set(right),
+    check_equal({(row["window_start"], row["v"]) for row in desk.saved_rows()}, set(right),
                 "the saved rows")

@@ -174,7 +174,7 @@ def test_a_restore_saves_the_closed_windows_of_postgres(place):
     desk = ServedDesk(place, target, WINDOWS + ":top_keys(1)", BY_WINDOW)
     right = lose_closed_windows(desk, lambda: target.sql("SELECT to_json(t) FROM t ORDER BY v"))
     desk.once()
-    check_equal(sorted(map(repr, desk.taken_back())), sorted(repr(row) for row, in right),
+    check_equal(sorted(map(repr, desk.saved_rows())), sorted(repr(row) for row, in right),
                 "the saved rows")
 
 
@@ -184,7 +184,7 @@ def test_a_restore_saves_the_closed_windows_of_redis(place, kind):
     desk = ServedDesk(place, target, WINDOWS + ":top_keys(1)")
     right = lose_closed_windows(desk, target.rows)
     desk.once()
-    saved = {row["key"].removeprefix("t[1]:"): int(row["value"]) for row in desk.taken_back()}
+    saved = {row["key"].removeprefix("t[1]:"): int(row["value"]) for row in desk.saved_rows()}
     check_equal((saved, len(right)), (right, 3), "the saved rows")
 
 
@@ -258,6 +258,35 @@ def test_strings_of_an_output_with_a_longer_prefix_stay(place):
     desk.sync()
     check_equal(target.rows(), {**desk.right, **{f"copy:{k}": n for k, n in desk.right.items()}},
                 "the rows")
+
+
+@pytest.mark.parametrize("first,second", [("desk/open", "desk/all"), ("desk.open", "open"),
+                                          ("Open", "open")])
+def test_hashes_with_similar_names_are_two_targets(place, first, second):
+    target = Hash(place)
+    desk = ServedDesk(place, target)
+    desk.output = lambda options: target.to(options, second)
+    desk.save(OWNERS, target.options, "rows:" + target.to(target.options, first))
+    desk.change().once()
+    for name in (first, second):
+        target.client.hset(name, "stale", 1)
+    desk.sync()
+    for name in (first, second):
+        check_equal(set(target.client.hkeys(name)), set(desk.right), name)
+
+
+def test_a_restore_saves_rows_without_reading_the_columns_of_others(place, monkeypatch):
+    monkeypatch.setenv("WORD", "word")
+    target = Table(place)
+    target.add_user("word")
+    target.sql(f"""CREATE TABLE t (id text, window_start timestamptz, window_end timestamptz,
+            v bigint, secret text, PRIMARY KEY (id, window_start));
+        GRANT INSERT, UPDATE, DELETE, SELECT (id, window_start, window_end, v) ON t
+            TO {target.login}""")
+    desk = ServedDesk(place, target, WINDOWS, BY_WINDOW + ', password = mill.secret("WORD")')
+    lose_closed_windows(desk, list)
+    desk.once()
+    check_equal([row["v"] for row in desk.saved_rows()], [3], "the saved rows")
 
 
 def test_a_difference_shows_only_the_columns_that_the_output_writes(place):

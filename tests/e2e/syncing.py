@@ -70,9 +70,9 @@ return job
         """-> the report of the first output"""
         return json.loads(self.ask("sync", "j", "--json", *words).exits(code).out)[0]
 
-    def taken_back(self):
+    def saved_rows(self):
         """-> the rows that syncs have saved after a restore"""
-        files = sorted((self.place / ".tidemill/j/repairs").glob("taken-back-*.jsonl"))
+        files = sorted((self.place / ".tidemill/j/repairs").glob("saved-*.jsonl"))
         return [json.loads(line) for path in files for line in path.read_text().splitlines()]
 
     def restore(self, backup="saved"):

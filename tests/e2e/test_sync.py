@@ -298,7 +298,7 @@ def test_a_restore_takes_back_the_ranks_of_windows_that_close_meanwhile(place):
     desk.once({"id": 2, "t": T0 + HOUR + 1, "n": 3})
     desk.restore()
     desk.once({"id": 1, "t": T0 + HOUR + 2, "n": 5}, {"id": 3, "t": T0 + 2 * HOUR, "n": 1}
-              ).says(r"also final ones \(overwritten: 0, deleted: 1\)")
+              ).says(r"overwrites or deletes rows of sqlite:t \(1\)")
     check_equal(desk.rows("SELECT id, v FROM t"), [(1, 1), (1, 7), (3, 1)], "the table")
 
 
@@ -307,9 +307,9 @@ def test_a_restore_takes_back_the_ranks_of_windows_that_close_meanwhile(place):
 def test_a_restore_saves_the_closed_windows_that_it_takes_back(place, step, kept):
     desk = Desk(place, WINDOWS + step, BY_WINDOW)
     right = lose_closed_windows(desk, lambda: desk.rows("SELECT window_start, v FROM t"))
-    desk.once().says("copy them from .*/repairs/taken-back-")
+    desk.once().says("copy them from .*/repairs/saved-")
     left = desk.rows("SELECT window_start, v FROM t")
-    saved = [(row["window_start"], row["v"]) for row in desk.taken_back()]
+    saved = [(row["window_start"], row["v"]) for row in desk.saved_rows()]
     check_equal((len(right), len(left)), (3, 1 + 2 * kept), "the number of rows")
     check_equal(sorted(saved), sorted(set(right) - set(left)), "the saved rows")
 

@@ -37,9 +37,7 @@ const char *current_rows_obstacle(const struct job *job, uint32_t output)
     const struct graph *g = job->graph;
     const struct output *o = job->outputs[output];
     const struct remote *r = remote_of(job->outputs[output]);
-    struct row_view *v = row_view_create(o->graph);
-    bool has_keys = v->effect == ROW_REPLACES;
-    row_view_destroy(v);
+    bool has_keys = row_view_replaces_rows(o->graph);
     if (!has_keys && settings_flag(&o->graph->current, "keeps_last")) {
         return "this kind of output gets only changes. Give it a new, empty target to get all rows";
     }

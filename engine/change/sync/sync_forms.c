@@ -1,13 +1,17 @@
 #include "change/sync/sync_forms.h"
 
+#include "base/min_max.h"
+#include "job/start/state_changes.h"
+#include "pipeline/flow/state_memory.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/output/row_view.h"
 
 #define HEAD_BYTES 16
-#define FORM_BYTES 48
+#define FORM_BYTES 56
 #define FILE_BYTES (HEAD_BYTES + 2 * LIMIT_OUTPUTS_MAX * FORM_BYTES)
 
-enum finals { FINALS_NONE, FINALS_WINDOWS, FINALS_ANY };
+/* FINALS_ALL: the output gets events or final results, and has no current rows. */
+enum finals { FINALS_NONE, FINALS_WINDOWS, FINALS_ANY, FINALS_ALL };
 
 struct sync_form {
     uint64_t target;
@@ -15,6 +19,7 @@ struct sync_form {
     uint64_t shape; /* of the output's options */
     uint64_t finals;
     uint64_t open_ms;
+    uint64_t since;   /* the batch from which on its states have all their input */
     uint64_t is_gone; /* the script has no such output */
 };
 
@@ -24,18 +29,65 @@ static struct remote *synced_output(const struct job *job, uint32_t output)
     return r != NULL && r->sync.output != NULL ? r : NULL;
 }
 
-static struct sync_form form_of(const struct graph_output *g)
+/* Mark an operator, and all before it. */
+static void mark_upstream(const struct graph *g, uint32_t id, bool *is_marked)
 {
+    const struct graph_operator *o = &g->operators[id];
+    if (is_marked[id]) {
+        return;
+    }
+    is_marked[id] = true;
+    for (uint32_t i = 0; i < o->input_count; i++) {
+        mark_upstream(g, o->inputs[i], is_marked);
+    }
+}
+
+/* @return a flag for each operator. @owns the caller */
+static bool *find_upstream(const struct graph *g, const struct graph_output *o)
+{
+    bool *is_upstream = memory_zero(g->operator_count + 1, sizeof *is_upstream);
+    mark_upstream(g, o->operator_id, is_upstream);
+    return is_upstream;
+}
+
+/* Returns the latest first batch among the output's states that never forget. */
+static uint64_t find_since(const struct job *job, const struct graph_output *o)
+{
+    OWNED bool *is_upstream = find_upstream(job->graph, o);
+    uint64_t since = 1;
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        const struct graph_stage *s = &job->graph->stages[i];
+        const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
+        if (is_upstream[s->operator_id] && state != NULL && state_changes_has_memory(state, s) &&
+            state_memory_of(s) == MEMORY_ALL) {
+            since = max_u64(since, state->history.since);
+        }
+    }
+    return since;
+}
+
+static enum finals finals_of(const struct remote *r)
+{
+    const char *finals = settings_text(&r->base.graph->current, "finals");
+    if (r->sync.output == NULL) {
+        return FINALS_ALL;
+    }
+    return finals == NULL                   ? FINALS_NONE
+           : strcmp(finals, "windows") == 0 ? FINALS_WINDOWS
+                                            : FINALS_ANY;
+}
+
+static struct sync_form form_of(const struct job *job, const struct remote *r)
+{
+    const struct graph_output *g = r->base.graph;
     struct row_view *v = row_view_create(g);
-    const char *finals = settings_text(&g->current, "finals");
     struct sync_form form = {
         .target = hash_bytes(g->target, strlen(g->target)),
         .steps = settings_count_or_zero(&g->current, "form"),
         .shape = v->shape * 31 + v->meaning,
-        .finals = finals == NULL                   ? FINALS_NONE
-                  : strcmp(finals, "windows") == 0 ? FINALS_WINDOWS
-                                                   : FINALS_ANY,
+        .finals = finals_of(r),
         .open_ms = settings_count_or_zero(&g->current, "open_ms"),
+        .since = find_since(job, g),
     };
     row_view_destroy(v);
     return form;
@@ -66,6 +118,7 @@ static struct sync_form form_at(const struct buffer *file, size_t at)
     form.shape = reader_u64(&in);
     form.finals = reader_u64(&in);
     form.open_ms = reader_u64(&in);
+    form.since = reader_u64(&in);
     form.is_gone = reader_u64(&in);
     return form;
 }
@@ -73,7 +126,8 @@ static struct sync_form form_at(const struct buffer *file, size_t at)
 /* A full file forgets the outputs that have been gone for longest. */
 static void add_form(struct buffer *file, const struct sync_form *f)
 {
-    const uint64_t fields[] = {f->target, f->steps, f->shape, f->finals, f->open_ms, f->is_gone};
+    const uint64_t fields[] = {f->target,  f->steps, f->shape,  f->finals,
+                               f->open_ms, f->since, f->is_gone};
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
         (void)!bytes_add_u64(file, fields[i]);
     }
@@ -99,13 +153,16 @@ static unsigned find_reasons(const struct remote *r, const struct sync_form *now
     if (before == NULL) {
         return is_refreshed ? 0 : SYNC_NEW;
     }
+    if (before->finals == FINALS_ALL) {
+        return SYNC_FORGOT;
+    }
     bool has_new_steps =
         now->steps != before->steps && (!is_refreshed || r->base.ops->remote->reader != NULL);
     bool is_edited = is_comparable && (has_new_steps || now->shape != before->shape);
     bool has_fewer_finals = now->finals < before->finals ||
                             (before->finals == FINALS_WINDOWS && now->open_ms > before->open_ms);
     return (before->is_gone ? SYNC_RETURNED : 0u) | (is_edited ? SYNC_EDITED : 0u) |
-           (has_fewer_finals ? SYNC_FORGOT : 0u);
+           (has_fewer_finals || now->since > before->since ? SYNC_FORGOT : 0u);
 }
 
 static void add_gone(const struct buffer *old, struct buffer *new)
@@ -130,17 +187,19 @@ int sync_forms_review(const struct job *job, struct error *e)
     (void)!bytes_add_u64(&new, version);
     int rc = 0;
     for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
-        struct remote *r = synced_output(job, i);
+        struct remote *r = remote_of(job->outputs[i]);
         if (r == NULL) {
             continue;
         }
         struct sync_form before;
-        struct sync_form now = form_of(r->base.graph);
+        struct sync_form now = form_of(job, r);
         bool is_known = find_form(&old, now.target, &before);
         if (old.size > 0) {
             bool is_comparable = bytes_get_u64(old.data + 8) == version;
             rc = sync_notes_add(&r->sync,
                                 find_reasons(r, &now, is_known ? &before : NULL, is_comparable), e);
+        } else if (r->prepared > 0 && now.since > 1) { /* earlier releases kept no forms */
+            rc = sync_notes_add(&r->sync, SYNC_FORGOT, e);
         }
         add_form(&new, &now);
     }
@@ -158,17 +217,13 @@ int sync_forms_review(const struct job *job, struct error *e)
 
 /* --- before the first batch --- */
 
-static bool follows_reset(const struct job *job, uint32_t id, bool *is_seen)
+static bool follows_reset(const struct job *job, const struct graph_output *o)
 {
-    const struct graph_operator *o = &job->graph->operators[id];
-    if (is_seen[id]) {
-        return false;
-    }
-    is_seen[id] = true;
-    bool does =
-        o->role == ROLE_STAGE && job->states[graph_stage_of(job->graph, id)].outcome == STATE_RESET;
-    for (uint32_t i = 0; i < o->input_count && !does; i++) {
-        does = follows_reset(job, o->inputs[i], is_seen);
+    OWNED bool *is_upstream = find_upstream(job->graph, o);
+    bool does = false;
+    for (uint32_t i = 0; i < job->graph->stage_count; i++) {
+        does = does || (is_upstream[job->graph->stages[i].operator_id] &&
+                        job->states[i].outcome == STATE_RESET);
     }
     return does;
 }
@@ -186,11 +241,8 @@ int sync_forms_note_changes(const struct job *job, struct error *e)
             continue;
         }
         const struct graph_output *g = r->base.graph;
-        OWNED bool *is_seen = memory_zero(job->graph->operator_count + 1, sizeof *is_seen);
-        unsigned reasons =
-            (job->changes.has_graph && follows_reset(job, g->operator_id, is_seen) ? SYNC_FRESH
-                                                                                   : 0u) |
-            (takes_time_back && output_has_finals(g) ? SYNC_FORGOT : 0u);
+        unsigned reasons = (job->changes.has_graph && follows_reset(job, g) ? SYNC_FRESH : 0u) |
+                           (takes_time_back && output_has_finals(g) ? SYNC_FORGOT : 0u);
         rc = sync_notes_add(&r->sync, reasons, e);
     }
     return rc;

@@ -3,7 +3,7 @@
  * sees an edit after the last state, so each output's form is kept:
  *
  *     used/FORMS   store id u64, a hash of the program's version u64; then a struct sync_form, u64
- *                  each, for the outputs with current rows, and for the last that are gone
+ *                  each, for the outputs to servers, and for the last that are gone
  *
  * The functions return 0, or a disk error.
  *

@@ -1,6 +1,7 @@
 #include "change/sync/sync_plan.h"
 
 #include "change/sync/current_rows.h"
+#include "pipeline/output/sync/sync_comparison.h"
 
 /* After a restore, the target may have the only copy of results that have become final. */
 bool sync_plan_is_automatic(const struct graph_output *g, unsigned reasons)
@@ -33,11 +34,12 @@ enum sharing { SHARES_NOTHING, SHARES_NAME, SHARES_TARGET };
 /* Two addresses may be of one server. Only its marks can tell. */
 static enum sharing find_sharing(const struct job *job, const struct remote *own)
 {
+    const struct sync_reader *reader = own->base.ops->remote->reader;
     enum sharing most = SHARES_NOTHING;
-    for (uint32_t i = 0; i < job->output_count && most != SHARES_TARGET; i++) {
+    for (uint32_t i = 0; i < job->output_count && reader != NULL && most != SHARES_TARGET; i++) {
         const struct remote *r = remote_of(job->outputs[i]);
         if (r != NULL && r != own &&
-            sync_targets_may_be_one(r->base.graph->target, own->base.graph->target)) {
+            reader->may_be_same(own->base.graph, r->base.graph->target, r->base.graph)) {
             most = r->address == own->address ? SHARES_TARGET : SHARES_NAME;
         }
     }
@@ -90,6 +92,7 @@ struct sync_request sync_plan_request(const struct driver *d, uint32_t output, u
         .open_from_ms =
             spares_windows && wish == NULL ? SYNC_ANY_FINAL : current_rows_open_from(d, output),
         .is_restored = (reasons & SYNC_RESTORED) != 0,
+        .is_lost = (reasons & SYNC_LOST) != 0,
         .has_forgotten = has_forgotten,
     };
 }

@@ -351,6 +351,11 @@ static uint32_t next_due(const struct driver *d)
         } else if (sync_plan_is_ripe(d, i, reasons)) {
             return i;
         } else {
+            OWNED char *line =
+                text_format("%s: %s may differ from the job's rows until the job has caught up, "
+                            "and has synced it",
+                            r->base.graph->label, r->base.graph->target);
+            log_info_once(line, line);
             job->changes.awaits_end = true;
         }
     }
@@ -386,6 +391,19 @@ static void ask_for_first_batch(struct job *job)
             job->changes.is_decided = true;
         }
     }
+}
+
+/* A stale row of a window would be final once the first batch's input has closed that window. */
+static bool needs_sync_before_input(const struct job *job)
+{
+    bool needs = false;
+    for (uint32_t i = 0; i < job->output_count && job->data->last.number > 0; i++) {
+        const struct remote *r = remote_at(job, i);
+        unsigned reasons = r == NULL ? 0 : r->sync.reasons & SYNC_DUE;
+        needs = needs || ((reasons & SYNC_RESTORED) != 0 && output_has_finals(r->base.graph) &&
+                          sync_plan_is_automatic(r->base.graph, reasons));
+    }
+    return needs;
 }
 
 static bool can_sync(const struct runner *r)
@@ -478,6 +496,8 @@ static int step(struct runner_sync *base, struct runner *r, struct error *e)
     }
     if (lacks_first_batch(d->job)) {
         ask_for_first_batch(d->job);
+        d->job->changes.takes_no_input = needs_sync_before_input(d->job);
+        base->is_wanted = base->is_wanted || d->job->changes.takes_no_input;
         return await_first_batch(s);
     }
     review_script(s);

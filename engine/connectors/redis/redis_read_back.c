@@ -336,6 +336,19 @@ static int remove_keys(struct remote *r, const struct spool *keys, struct error 
     return rc == 0 ? redis_flush(client, e) : rc;
 }
 
+/* A key may have slashes, so a target alone does not tell where its id begins. */
+static bool may_be_same(const struct graph_output *own, const char *other,
+                        const struct graph_output *output)
+{
+    const char *key = settings_text(&own->settings, "key");
+    OWNED char *name = text_format("redis:%s", key);
+    size_t size = strlen(name);
+    if (!text_starts_with(other, name) || (other[size] != '\0' && other[size] != '/')) {
+        return false;
+    }
+    return output == NULL || strcmp(settings_text(&output->settings, "key"), key) == 0;
+}
+
 const struct sync_reader redis_reader = {
-    look_up, list_keys, save_rows, remove_keys, list_marks, false,
+    look_up, list_keys, save_rows, remove_keys, list_marks, may_be_same, false,
 };

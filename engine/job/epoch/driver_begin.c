@@ -161,8 +161,8 @@ static int begin(struct driver *d, struct error *e)
     d->rerun.strikes = 0;
     timing_begin(&d->timing, &d->clock);
     /* An epoch that the clock cuts may not finish its plan: end_handing_out checks that. */
-    bool takes_all =
-        driver_ends_with_input(d) && !driver_cuts_by_time(d) && input_is_drained(&d->input);
+    bool takes_all = driver_ends_with_input(d) && !driver_cuts_by_time(d) &&
+                     input_is_drained(&d->input) && !d->job->changes.takes_no_input;
     d->epoch.kind = takes_all ? EPOCH_END_OF_INPUT : EPOCH_REGULAR;
     if (d->goal == DRIVER_GOAL_STOP) {
         d->epoch.kind = EPOCH_BEFORE_STOP;

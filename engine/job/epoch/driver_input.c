@@ -78,7 +78,8 @@ bool driver_hand_out(struct driver *d)
         return true;
     }
     struct error e;
-    int rc = d->goal == DRIVER_GOAL_STOP ? INPUT_IS_FULL : take_input(d, &e);
+    bool takes_none = d->goal == DRIVER_GOAL_STOP || d->job->changes.takes_no_input;
+    int rc = takes_none ? INPUT_IS_FULL : take_input(d, &e);
     if (rc < 0) {
         driver_rerun_or_fail(d, &e);
     } else if (rc == INPUT_IS_THROUGH) {

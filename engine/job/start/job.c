@@ -180,7 +180,7 @@ void job_committed(struct job *job, bool is_stored)
     c->has_script = false;
     c->is_new_text = false;
     c->has_values = c->has_values && !is_stored;
-    c->is_decided = c->awaits_end = false;
+    c->is_decided = c->awaits_end = c->takes_no_input = false;
     c->dropped_count = 0;
     removed_logs_committed(&c->removed_logs, job->data);
 }

@@ -114,6 +114,7 @@ struct job_changes {
     bool is_withdrawn;          /**< the script is refused, because of shuns_withdrawn */
     bool is_decided;            /**< an override waits for a commit, and so forces a commit */
     bool awaits_end;            /**< a sync waits for the last epoch, so commit an empty one too */
+    bool takes_no_input;        /**< a sync must come between the first epoch and any input */
     const struct override
         *resets[LIMIT_EVENT_TIMES_MAX]; /**< --reset-time, by event time; or NULL */
     uint16_t dropped[LIMIT_STAGES_MAX]; /**< numbers of states */

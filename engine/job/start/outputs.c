@@ -264,7 +264,7 @@ static int note_restored(struct job *job, struct error *e)
         if (r == NULL || (r->has_marks && !output_syncs_itself(g))) {
             continue;
         }
-        rc = sync_notes_add(&r->sync, SYNC_RESTORED, e);
+        rc = sync_notes_add_restored(&r->sync, e);
         if (!r->has_marks && r->sync.output == NULL && settings_flag(&g->current, "keeps_last")) {
             doubts_note(g->label,
                         "%s: the target keeps the messages that it got after the backup, until "

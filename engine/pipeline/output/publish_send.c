@@ -9,6 +9,7 @@
 #include "pipeline/output/publish_internal.h"
 #include "pipeline/output/remote.h"
 #include "pipeline/output/round.h"
+#include "pipeline/output/sync/sync_restore.h"
 #include "pipeline/output/sync/sync_send.h"
 
 /* --- sending --- */
@@ -114,6 +115,7 @@ static int publish_list(const struct publication *first, struct error *e)
         bool must_check = ops->find_file == NULL && (p->manifest->extent_count == 0 || p->is_old);
         rc = must_check ? manifest_rows_check(p->env->disk, p->manifest, p->path, e) : 0;
     }
+    rc = rc == 0 ? sync_restore_prepare(first, e) : rc;
     if (rc != 0) {
         return rc;
     }

@@ -11,6 +11,7 @@
 #include "pipeline/data/doubts.h"
 #include "pipeline/output/forms/spool.h"
 #include "pipeline/output/published_epoch.h"
+#include "pipeline/output/row_view.h"
 
 /* A manifest has room for inline rows, the settings, and some names. */
 #define SETTINGS_BYTES_MAX (MANIFEST_BYTES_MAX - LIMIT_INLINE_ROWS_BYTES - 8 * KIB)
@@ -208,7 +209,9 @@ static int check_mark(struct remote *r, struct error *e)
         OWNED char *text = memory_text(e->message);
         OWNED char *job = text_shell_word(r->base.env->job_name);
         OWNED char *word = text_shell_word(target);
-        error_set(e, rc, "%s. `tidemill sync %s --publish-again %s` gives it all current rows",
+        error_set(e, rc,
+                  "%s. For a stopped job, `tidemill sync %s --publish-again %s` gives it all "
+                  "current rows",
                   text, job, word);
     }
     return rc;
@@ -223,6 +226,12 @@ static void report_replacement(const struct remote *r, enum override_kind overri
     } else if (r->mark.epoch > 0) {
         log_warn("%s: %s keeps the rows that it got before --fresh, or from a cluster", g->label,
                  g->target);
+    }
+    if (override == OVERRIDE_PUBLISH_AGAIN && r->mark.epoch > epoch && row_view_replaces_rows(g) &&
+        !settings_flag(&g->current, "of_snapshots")) {
+        log_warn("%s: those rows overwrite newer ones of the same keys, final ones too. They are "
+                 "right only if the job still has all input since its backup",
+                 g->label);
     }
     if (r->sync.output != NULL) { /* a sync follows, or a trouble that asks for one */
         return;
@@ -328,7 +337,8 @@ static int note_other_rows(struct remote *r, struct error *e)
     }
     bool is_other = verdict == MARK_MISSING || verdict == MARK_UNUSED ||
                     (verdict == MARK_FOREIGN && !is_inherited(r));
-    int rc = sync_notes_add(&r->sync, reason, e);
+    int rc = reason == SYNC_RESTORED ? sync_notes_add_restored(&r->sync, e)
+                                     : sync_notes_add(&r->sync, reason, e);
     rc = rc == 0 && is_other && !r->has_made ? sync_notes_put_made(&r->sync, false, e) : rc;
     return rc == 0 ? 0 : (e->code = MILL_EDOWN);
 }

@@ -146,6 +146,14 @@ void row_view_packed_json(struct row_view *v, struct slice row, struct buffer *i
 
 /* --- keys --- */
 
+bool row_view_replaces_rows(const struct graph_output *g)
+{
+    struct row_view *v = row_view_create(g);
+    bool replaces = v->effect == ROW_REPLACES;
+    row_view_destroy(v);
+    return replaces;
+}
+
 bool row_view_key(struct row_view *v, struct slice row, struct buffer *into)
 {
     return row_view_has_keys(v) && v->ops->key(v, row, into);

@@ -100,6 +100,9 @@ void row_view_frame(const struct row_view *v, struct slice row, struct buffer *i
 /** Append a row as JSON: valid UTF-8 in one line, without a line end. */
 void row_view_json(struct row_view *v, struct slice row, struct buffer *into);
 
+/** Whether the output's effect is ROW_REPLACES. */
+bool row_view_replaces_rows(const struct graph_output *g);
+
 /** Whether any row of the output may have a key. */
 static inline bool row_view_has_keys(const struct row_view *v)
 {

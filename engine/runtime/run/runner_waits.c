@@ -38,7 +38,8 @@ void runner_hurry(struct runner *r)
         r->state_call.call != NULL && pack_has(buffer_slice(&r->state_call.request), "edit");
     bool is_wanted = is_taking_over(r) || handover_is_on_probation(&r->handover) ||
                      reload_needs_first_batch(r) || is_edit || r->retry != NULL ||
-                     runner_wants_sync(r) || agreement_needs_epochs(r->agreement);
+                     runner_wants_sync(r) || r->now->job.changes.awaits_end ||
+                     agreement_needs_epochs(r->agreement);
     driver_hurry(&r->now->driver, is_wanted && !needs_whole_batches(r));
 }
 

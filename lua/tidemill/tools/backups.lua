@@ -301,7 +301,7 @@ end
 local function warn_of_received_input(result, is_other)
    engine.log("warn", ("the job's input cannot be read again: what it has received after batch %d "
       .. "is not in the backup, although it was acknowledged. Unless the senders repeat it, the "
-      .. "state lacks it, and rows with a key in databases will be overwritten from that state")
+      .. "state lacks it, and rows with a key in databases will be overwritten or deleted")
       :format(result.batch))
    if result.aside and not is_other then
       engine.log("warn", ("the state with that input is in %s; keep that. To go back, restore it "
@@ -316,8 +316,8 @@ local function tell_of_next_start(options, is_received)
    elseif is_received then
       engine.log("info", "the next start sets newer results in folders aside, in FOLDER/.newer-N")
    else
-      engine.log("info", "the next start removes newer results in folders, and sends the rest "
-         .. "again: S3, remote folders and servers then have them twice")
+      engine.log("info", "the next start removes newer results in folders, or sets them aside, and "
+         .. "sends the rest again: S3, remote folders and servers then have them twice")
    end
 end
 

@@ -18,7 +18,7 @@ local KEPT = {
    foreign = "They stay, since the output has owns = false",
    shared = "They stay, since another output of the job writes there too",
    failed = "They stay, since a function fails for some of the job's rows; see `tidemill errors`",
-   unsure = "They may be final rows of an earlier script or data directory, so they stay. %s "
+   unsure = "They may be right rows from before a restore, a reset or an edit, so they stay. %s "
       .. "deletes them",
 }
 
@@ -39,7 +39,8 @@ function M.read(output, data)
    end
    for _, name in ipairs(COUNTS) do output[name] = report[name] end
    output.extra_rows, output.unread = report.extra_rows, report.unread
-   output.not_deleted = report.not_deleted
+   output.not_deleted, output.stale_finals = report.not_deleted, report.stale_finals
+   output.saved = report.saved and path:match("^.*/") .. report.saved
    if not report.unread and report.missing + report.changed + report.extra > 0 then
       output.list = path:gsub("%.report$", ".json")
    end
@@ -139,6 +140,13 @@ function M.lines(output, options)
    elseif output.extra > 0 and KEPT[output.extra_rows] then
       lines[#lines + 1] = "  The job does not have the rows marked -. " .. KEPT[output.extra_rows]
          :format(("`tidemill sync %s %s --delete`"):format(options.name, output.target)) .. "."
+   end
+   if output.saved then
+      lines[#lines + 1] = "  the rows that it has overwritten or deleted are in " .. output.saved
+   end
+   if output.stale_finals then
+      lines[#lines + 1] = "  The job comes from a backup. A stale row that has become final since "
+         .. "then looks like any other final row, and stays."
    end
    if output.refused > 0 then
       lines[#lines + 1] = ("  the target has refused %s; see `tidemill errors`")

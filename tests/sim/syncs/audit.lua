@@ -97,8 +97,7 @@ end
 local function judge_unaided(s, found)
    local trouble = world.trouble()
    local wrong = first_of(found, OF_JOB, s.unknown)
-   local extra = s.target.owns ~= false and not s.is_dismissed
-      and first_of(found, { "extra" }, s.unknown)
+   local extra = not s.is_dismissed and first_of(found, { "extra" }, s.unknown)
    local any = wrong or extra
    if trouble then
       world.count("troubles")

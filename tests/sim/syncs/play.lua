@@ -9,7 +9,7 @@
 ---     damaged         rows that may stay wrong, if they become final before a sync
 ---     maybe_stale     likewise, but only by being there
 ---     is_unsure       after --fresh, or some restores: only --delete deletes rows
----     is_dismissed    a command may have ended the trouble of a topic that has stale keys
+---     is_dismissed    a command may have ended the trouble of stale rows that no sync finds
 ---     is_blind        the job may not know that it was restored
 ---     is_loss_unseen  the job may not have connected since its target has lost rows
 local audit = require "syncs.audit"
@@ -148,9 +148,19 @@ end
 --- A sync that may be killed, and whose answer nobody reads.
 function faults.sync(s)
    operator.begin_sync(s, random(3) == 1, false)
-   s.is_dismissed = not s.target.can_be_read
+   s.is_dismissed = not s.target.can_be_read or s.target.owns == false
    if random(2) == 1 then operator.kill(true) end
    world.wait()
+end
+
+--- Such a backup holds the sync, which is published again after a restore.
+function faults.sync_and_back_up(s)
+   local deletes = s.target.can_be_read and random(2) == 1
+   for key in pairs(s.foreign) do s.may_delete[key] = deletes or s.may_delete[key] end
+   operator.begin_sync(s, false, deletes)
+   s.is_dismissed = not s.target.can_be_read or s.target.owns == false
+   world.wait()
+   faults.back_up(s)
 end
 
 -- --- faults of a table ---
@@ -211,7 +221,7 @@ faults.audit = audit
 
 local OF_JOBS = {
    "kill", "kill", "stop", "restore", "restore", "restore", "edit_script", "edit_script",
-   "sync", "audit",
+   "sync", "sync_and_back_up", "audit",
 }
 local OF_TABLES = {
    "drop_table", "empty_table", "restore_target", "restore_target", "add_foreign_row",

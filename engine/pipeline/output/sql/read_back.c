@@ -250,6 +250,7 @@ static int list_table(struct sql_output *o, struct columns *c, int64_t open_from
     bool sent[LIMIT_TABLE_COLUMNS_MAX] = {false};
     OWNED struct mill_cell *cells = memory_zero(c->count, sizeof *cells);
     OWNED char *is_open = memory_text(open_from_ms == SYNC_NONE_FINAL ? "1" : "0");
+    comparison->lacks_windows = has_bound && start == NULL;
     if (start != NULL) {
         sent[start - c->items] = true;
         cells[start - c->items] = cell_number((double)(open_from_ms - 1));
@@ -338,6 +339,13 @@ static int list_marks(struct remote *r, struct texts *names, struct error *e)
     return dialect_run((struct sql_output *)r, "SELECT output FROM tidemill_marks", NULL, names, e);
 }
 
+static bool may_be_same(const struct graph_output *own, const char *other,
+                        const struct graph_output *output)
+{
+    (void)output;
+    return sync_tables_may_be_one(own->target, other);
+}
+
 const struct sync_reader read_back_reader = {
-    look_up, list_keys, save_rows, remove_keys, list_marks, true,
+    look_up, list_keys, save_rows, remove_keys, list_marks, may_be_same, true,
 };

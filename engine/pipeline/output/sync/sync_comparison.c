@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/failpoint.h"
+#include "base/log.h"
 #include "base/text.h"
 #include "base/tree.h"
 #include "pipeline/data/json/json.h"
@@ -41,7 +42,8 @@ int sync_comparison_open(struct sync_comparison *c, struct remote *r, const char
     spool_init(&c->keys[DIFFERENCE_AFTER], c->folder);
     r->sync.compared_rows = 0;
     int rc = sync_file_open(&c->rows, disk_of(c), scratch_path(c, "corrections"), e);
-    return rc == 0 ? sync_file_open(&c->lines, disk_of(c), memory_text(list), e) : rc;
+    return rc == 0 && list != NULL ? sync_file_open(&c->lines, disk_of(c), memory_text(list), e)
+                                   : rc;
 }
 
 void sync_comparison_close(struct sync_comparison *c)
@@ -121,7 +123,7 @@ int sync_comparison_take_row(struct sync_comparison *c, struct slice row,
     row_view_frame(c->view, row, &c->rows.waiting);
     rc = sync_file_put(&c->rows, e);
     rc = rc == 0 && is_there ? spool_add(&c->changed, found->key.data, found->key.size, e) : rc;
-    rc = rc == 0 ? list_row(c, row, found, e) : rc;
+    rc = rc == 0 && c->lines.path != NULL ? list_row(c, row, found, e) : rc;
     return rc == 0 ? go_on(c, e) : rc;
 }
 
@@ -249,6 +251,13 @@ int sync_comparison_save(struct sync_comparison *c, bool with_extra, char **path
     rc = rc == 0 ? reader->save(r, &c->changed, &saved, e) : rc;
     rc = rc == 0 && with_extra ? reader->save(r, &c->extra, &saved, e) : rc;
     rc = rc == 0 && saved.count > 0 ? sync_saved_keep(&saved, folder, path, e) : rc;
+    if (rc == 0 && *path != NULL) {
+        log_warn_once(*path,
+                      "%s: the job overwrites or deletes rows of %s (%" PRIu64
+                      ") that are newer than its backup, or older than its state. If their input "
+                      "is gone, copy them from %s",
+                      r->base.graph->label, r->base.graph->target, saved.count, *path);
+    }
     sync_saved_close(&saved);
-    return rc;
+    return sync_is_lasting(rc) ? (e->code = MILL_EDOWN) : rc;
 }

@@ -42,6 +42,7 @@ struct sync_comparison {
     struct spool keys[2];  /**< of the target, and of the job's rows; by enum difference_side */
     uint64_t *bucket_sums; /**< the first list's, minus the second's */
     bool has_finals;
+    bool lacks_windows; /**< set by the reader: the target does not tell a row's window */
 };
 
 /** What the target has for a row of the job. */
@@ -68,8 +69,19 @@ struct sync_reader {
     int (*remove)(struct remote *r, const struct spool *keys, struct error *e);
     /** Add the names of all marks that the server has. */
     int (*list_marks)(struct remote *r, struct texts *names, struct error *e);
+    /** Whether another target of the same server may be that of the output.
+     *  @param other  "KIND:NAME" or "KIND:NAME/ID"  @param output  its output; NULL: of another job
+     */
+    bool (*may_be_same)(const struct graph_output *own, const char *other,
+                        const struct graph_output *output);
     bool has_json_keys; /**< else a key is shown as a string */
 };
+
+/** Whether the target has refused what was asked of it, and would do so again. */
+static inline bool sync_is_lasting(int rc)
+{
+    return rc == MILL_EIO || rc == MILL_EREJECTED || rc == MILL_EINVAL || rc == MILL_ELIMIT;
+}
 
 /** For a reader whose callbacks cannot fail: returns `rc`, or else the error that one has kept. */
 static inline int sync_first_error(int rc, const struct error *kept, struct error *e)
@@ -81,7 +93,8 @@ static inline int sync_first_error(int rc, const struct error *kept, struct erro
     return e->code;
 }
 
-/** @param list  path of the list. sync_comparison_close is needed in any case */
+/** @param list  path of the list; NULL: there is none. sync_comparison_close is needed in any case
+ */
 int sync_comparison_open(struct sync_comparison *c, struct remote *r, const char *list,
                          struct error *e);
 /** Removes the scratch files, and `rows`. */
@@ -95,8 +108,9 @@ int sync_comparison_take_key(struct sync_comparison *c, struct slice key, bool m
 /** After both passes: find the extra keys, and complete the files. */
 int sync_comparison_finish(struct sync_comparison *c, struct error *e);
 /**
- * After that: save the target's rows that differ (sync_saved.h).
+ * Save the target's rows that differ (sync_saved.h), and warn of them.
+ * @param with_extra  those too; only after sync_comparison_finish
  * @param path  out: the file, which the caller owns; NULL: there are no such rows
- * @return as the functions of remote_ops
+ * @return 0, MILL_ESTOPPED, or MILL_EDOWN: no row may change before it is saved
  */
 int sync_comparison_save(struct sync_comparison *c, bool with_extra, char **path, struct error *e);

@@ -7,22 +7,11 @@
 #include "base/text.h"
 #include "pipeline/output/row_view.h"
 
-#define DUE_BYTES 20
+#define DUE_BYTES  20
+#define BACK_BYTES 16
 
 /* Keeps a file in step with sync_notes.reasons. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-
-/* Whether an output keeps changing rows under keys. */
-static bool sync_applies(const struct graph_output *g)
-{
-    if (g->current.count == 0) {
-        return false;
-    }
-    struct row_view *v = row_view_create(g);
-    bool replaces = v->effect == ROW_REPLACES;
-    row_view_destroy(v);
-    return replaces;
-}
 
 static char *note_path(const struct sync_notes *n, const char *ending)
 {
@@ -81,11 +70,20 @@ static int put_address(const struct sync_notes *n, const char *ending, bool has,
     return write_note(n, ending, (struct slice){bytes, has ? sizeof bytes : 0}, e);
 }
 
+static uint64_t read_restored_epoch(const struct sync_notes *n)
+{
+    char bytes[BACK_BYTES];
+    bool is_ours = read_note(n, "back", bytes, sizeof bytes) &&
+                   bytes_get_u64(bytes) == n->output->env->store_id;
+    return is_ours ? bytes_get_u64(bytes + sizeof(uint64_t)) : 0;
+}
+
 void sync_notes_open(struct sync_notes *n, const struct output *o, uint64_t address)
 {
-    if (sync_applies(o->graph)) {
+    if (o->graph->current.count > 0 && row_view_replaces_rows(o->graph)) {
         n->address = address;
         read_reasons(n, o);
+        n->restored_epoch = read_restored_epoch(n);
         n->is_full = has_address(n, "full");
     }
 }
@@ -133,6 +131,19 @@ int sync_notes_add_skipped(const struct output_env *env, const char *target, str
 int sync_notes_add(struct sync_notes *n, unsigned reasons, struct error *e)
 {
     return change_reasons(n, reasons, 0, e);
+}
+
+int sync_notes_add_restored(struct sync_notes *n, struct error *e)
+{
+    if (n->output == NULL) {
+        return 0;
+    }
+    char bytes[BACK_BYTES];
+    n->restored_epoch = n->output->env->epoch;
+    bytes_put_u64(bytes, n->output->env->store_id);
+    bytes_put_u64(bytes + sizeof(uint64_t), n->restored_epoch);
+    int rc = write_note(n, "back", (struct slice){bytes, sizeof bytes}, e);
+    return rc == 0 ? sync_notes_add(n, SYNC_RESTORED, e) : rc;
 }
 
 int sync_notes_remove(struct sync_notes *n, unsigned reasons, struct error *e)
@@ -202,8 +213,16 @@ char *sync_notes_trouble(const struct sync_notes *n)
                            "give the output owns = false",
                            target, job, word);
     }
+    if ((reasons & SYNC_UNJUDGED) != 0) {
+        return text_format("%s has all rows of the job, but may also have stale ones, which a sync "
+                           "cannot tell from final rows or from those of other writers. Delete "
+                           "those yourself, or give the output a new, empty target; then run "
+                           "`tidemill sync %s %s`",
+                           target, job, word);
+    }
     return text_format("%s has all rows of the job, but cannot be read back, so it may also have "
                        "keys from after the backup or from another data directory. Delete those "
-                       "yourself, or empty it; then run `tidemill sync %s %s`",
-                       target, job, word);
+                       "yourself%s; then run `tidemill sync %s %s`",
+                       target, output_has_finals(n->output->graph) ? "" : ", or empty it", job,
+                       word);
 }

@@ -3,6 +3,7 @@
  * a publishing thread must make them durable before it changes a mark.
  *
  *     used/HASH.due    store id u64, reasons u32, sync_notes.dropped_rows u64
+ *     used/HASH.back   store id u64, sync_notes.restored_epoch u64
  *     used/HASH.made   address u64: the job has created the target at this address
  *     used/HASH.full   address u64: the target had rows when the job last wrote there
  *
@@ -49,11 +50,12 @@ enum sync_reason {
     SYNC_HAS_EXTRA = 1 << 7, /**< a sync has left rows that the job does not have */
     SYNC_UNREAD = 1 << 8,    /**< a sync could not look for such rows */
     SYNC_OLDER = 1 << 9,     /**< the target comes from a backup */
-    SYNC_RETURNED = 1 << 10  /**< the job has run without the output for a while */
+    SYNC_RETURNED = 1 << 10, /**< the job has run without the output for a while */
+    SYNC_UNJUDGED = 1 << 11  /**< a sync could not tell stale rows from those that must stay */
 };
 
 /** The reasons that another sync without options would not remove. */
-#define SYNC_LEFT_OVER (SYNC_HAS_EXTRA | SYNC_UNREAD)
+#define SYNC_LEFT_OVER (SYNC_HAS_EXTRA | SYNC_UNREAD | SYNC_UNJUDGED)
 /** The reasons for which a sync is due. */
 #define SYNC_DUE (~(unsigned)(SYNC_LEFT_OVER | SYNC_FORGOT))
 
@@ -62,13 +64,14 @@ struct sync_notes {
     const struct output *output;
     uint64_t address;
     atomic_uint reasons;
-    uint64_t dropped_rows;          /**< those of the backlog's count that have become a reason */
-    bool is_full;                   /**< as in the note; for the publishing thread */
-    atomic_bool is_told;            /**< the user must act, so the reasons are a trouble */
-    unsigned told_reasons;          /**< for the coordinator */
-    bool is_sending;                /**< the publishing thread is in a sync */
-    bool skips_rows;                /**< that sync does not send the rows that it has found */
-    _Atomic uint64_t compared_rows; /**< by that sync, of the job and of the target */
+    _Atomic uint64_t restored_epoch; /**< manifests up to it come from a backup */
+    uint64_t dropped_rows;           /**< those of the backlog's count that have become a reason */
+    bool is_full;                    /**< as in the note; for the publishing thread */
+    atomic_bool is_told;             /**< the user must act, so the reasons are a trouble */
+    unsigned told_reasons;           /**< for the coordinator */
+    bool is_sending;                 /**< the publishing thread is in a sync */
+    bool skips_rows;                 /**< that sync does not send the rows that it has found */
+    _Atomic uint64_t compared_rows;  /**< by that sync, of the job and of the target */
 };
 
 void sync_notes_open(struct sync_notes *n, const struct output *o, uint64_t address);
@@ -77,6 +80,8 @@ void sync_notes_open(struct sync_notes *n, const struct output *o, uint64_t addr
 int sync_notes_add(struct sync_notes *n, unsigned reasons, struct error *e);
 int sync_notes_remove(struct sync_notes *n, unsigned reasons, struct error *e);
 
+/** Add SYNC_RESTORED. The manifests that the job had when it opened come from the backup. */
+int sync_notes_add_restored(struct sync_notes *n, struct error *e);
 /** Add SYNC_SKIPPED if the backlog has dropped more rows. @thread the coordinator */
 int sync_notes_count_dropped(struct sync_notes *n, uint64_t dropped_rows, struct error *e);
 /** Add SYNC_SKIPPED before the outputs are opened. */

@@ -9,7 +9,14 @@
 
 #define SETTING_NAME "sync request"
 
-enum { FLAG_CHECK = 1, FLAG_SUSPECTS = 2, FLAG_ASKED = 4, FLAG_FORGOTTEN = 8, FLAG_RESTORED = 16 };
+enum {
+    FLAG_CHECK = 1,
+    FLAG_SUSPECTS = 2,
+    FLAG_ASKED = 4,
+    FLAG_FORGOTTEN = 8,
+    FLAG_RESTORED = 16,
+    FLAG_LOST = 32,
+};
 
 /* Returns a target's name in lower case, after a dot, and without quotes. @owns the caller */
 static char *plain_name(const char *target)
@@ -25,7 +32,7 @@ static char *plain_name(const char *target)
     return name;
 }
 
-bool sync_targets_may_be_one(const char *a, const char *b)
+bool sync_tables_may_be_one(const char *a, const char *b)
 {
     OWNED char *left = plain_name(a);
     OWNED char *right = plain_name(b);
@@ -38,7 +45,7 @@ int sync_request_encode(const struct sync_request *q, const struct settings *of_
 {
     int flags = (q->is_check ? FLAG_CHECK : 0) | (q->suspects ? FLAG_SUSPECTS : 0) |
                 (q->is_asked ? FLAG_ASKED : 0) | (q->has_forgotten ? FLAG_FORGOTTEN : 0) |
-                (q->is_restored ? FLAG_RESTORED : 0);
+                (q->is_restored ? FLAG_RESTORED : 0) | (q->is_lost ? FLAG_LOST : 0);
     OWNED char *text = text_format("%d %d %" PRId64, flags, (int)q->extra, q->open_from_ms);
     OWNED_ARENA arena = {0};
     struct settings all =
@@ -69,6 +76,7 @@ bool sync_request_find(const struct manifest *m, struct sync_request *q)
         .extra = extra < SYNC_EXTRA_COUNT ? (enum sync_extra)extra : SYNC_EXTRA_UNOWNED,
         .open_from_ms = strtoll(at, NULL, 10),
         .is_restored = (flags & FLAG_RESTORED) != 0,
+        .is_lost = (flags & FLAG_LOST) != 0,
         .has_forgotten = (flags & FLAG_FORGOTTEN) != 0,
     };
     return true;

@@ -31,12 +31,13 @@ struct sync_request {
     /** A row that the job does not have may be final, unless its window begins then or later. */
     int64_t open_from_ms;
     bool is_restored;   /**< the job comes from a backup */
+    bool is_lost;       /**< the target has lost rows */
     bool has_forgotten; /**< SYNC_FORGOT holds, until a sync finds no extra row or deletes them */
 };
 
-/** Whether two targets, "KIND:NAME" or "KIND:NAME/ID", may be one if they are on one server. A
- *  table's name may differ in case, and in whether it has a schema. */
-bool sync_targets_may_be_one(const char *a, const char *b);
+/** Whether two targets, "KIND:NAME" or "KIND:NAME/ID", may be one table if they are on one server.
+ *  A table's name may differ in case, and in whether it has a schema. */
+bool sync_tables_may_be_one(const char *a, const char *b);
 
 /** Append an output's settings with the request. @return 0, MILL_ELIMIT */
 int sync_request_encode(const struct sync_request *q, const struct settings *of_output,

@@ -30,7 +30,7 @@ int sync_saved_add(struct sync_saved *s, struct slice row, struct error *e)
 int sync_saved_keep(struct sync_saved *s, const char *folder, char **path, struct error *e)
 {
     struct sync_file *f = &s->file;
-    *path = text_format("%s/taken-back-%016" PRIx64 ".jsonl", folder, s->hash);
+    *path = text_format("%s/saved-%016" PRIx64 ".jsonl", folder, s->hash);
     int rc = sync_file_flush(f, e);
     rc = rc == 0 ? disk_sync(f->disk, &f->file, e) : rc;
     rc = rc == 0 ? disk_make_folder_safe(f->disk, folder, e) : rc;

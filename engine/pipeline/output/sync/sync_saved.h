@@ -1,8 +1,8 @@
 /*
- * Saves the rows that a sync takes back after a restore. A window may have closed after the backup,
- * and if its input is gone, the target has the only copy of its rows.
+ * Saves rows of a target before a job overwrites or deletes them, after a restore or a reset. The
+ * job has forgotten them, and if their input is gone, the target has the only copy.
  *
- * The file is repairs/taken-back-HASH.jsonl, with a row on each line. HASH is that of the rows, so
+ * The file is repairs/saved-HASH.jsonl, with a row on each line. HASH is that of the rows, so
  * a sync that begins again replaces the file only with the same rows. The job never deletes it.
  *
  * @thread publishing

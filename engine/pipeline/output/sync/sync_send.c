@@ -5,9 +5,11 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "pipeline/data/doubts.h"
 #include "pipeline/data/json/json.h"
 #include "pipeline/output/sync/sync_comparison.h"
 #include "pipeline/output/sync/sync_request.h"
+#include "pipeline/output/sync/sync_restore.h"
 
 struct sync {
     struct remote *remote;
@@ -15,6 +17,8 @@ struct sync {
     struct sync_request request;
     struct sync_counts counts;
     const char *unread; /* why the target was not compared; or NULL */
+    bool cannot_judge;  /* any row that only the target has may be final */
+    char *saved;        /* the path of sync_saved.h; or NULL */
     uint64_t deleted;
     uint64_t refused;
     struct error unread_error;
@@ -43,6 +47,12 @@ static char *file_of(const struct sync *s, const char *ending)
     return text_format("%s/%s.%s", o->env->data_folder, stem, ending);
 }
 
+/* A row that is never withdrawn cannot be stale. */
+static bool may_have_stale_finals(const struct sync *s)
+{
+    return s->counts.final > 0 && !settings_flag(&s->remote->base.graph->current, "only_adds");
+}
+
 static int write_report(const struct sync *s, struct error *e)
 {
     static const char *const extras[SYNC_EXTRA_COUNT] = {"unowned", "foreign", "shared", "failed",
@@ -60,6 +70,12 @@ static int write_report(const struct sync *s, struct error *e)
     if (s->unread != NULL) {
         json_add_member(&text, "unread", s->unread);
     }
+    if (s->saved != NULL) {
+        json_add_member(&text, "saved", strrchr(s->saved, '/') + 1);
+    }
+    if (s->request.is_restored && s->request.is_asked && may_have_stale_finals(s)) {
+        json_add_text(&text, ",\"stale_finals\":true");
+    }
     if (s->delete_error.code != 0) {
         json_add_member(&text, "not_deleted", s->delete_error.message);
     }
@@ -72,14 +88,18 @@ static int write_report(const struct sync *s, struct error *e)
 static int note_left_over(const struct sync *s, struct error *e)
 {
     struct sync_notes *notes = &s->remote->sync;
-    bool has_extra = s->counts.extra > s->deleted && s->request.extra != SYNC_EXTRA_FOREIGN &&
-                     s->request.extra != SYNC_EXTRA_SHARED;
-    bool is_unread = s->unread != NULL && !s->request.is_asked;
+    bool has_others =
+        s->request.extra == SYNC_EXTRA_FOREIGN || s->request.extra == SYNC_EXTRA_SHARED;
+    bool has_extra = s->counts.extra > s->deleted && !has_others;
+    bool is_unjudged =
+        (s->counts.extra > 0 && has_others) || (s->cannot_judge && may_have_stale_finals(s));
     bool has_seen_all = s->unread == NULL && s->request.open_from_ms != SYNC_ANY_FINAL;
     if (s->request.is_check) {
         return 0;
     }
-    unsigned left = has_extra ? SYNC_HAS_EXTRA : is_unread ? SYNC_UNREAD : 0;
+    /* The command is how a user says that the rows which no sync can judge are dealt with. */
+    unsigned unseen = s->unread != NULL ? SYNC_UNREAD : is_unjudged ? SYNC_UNJUDGED : 0;
+    unsigned left = has_extra ? SYNC_HAS_EXTRA : s->request.is_asked ? 0 : unseen;
     int rc = s->request.suspects ? sync_notes_add(notes, left, e) : 0;
     if (rc != 0 || !s->request.has_forgotten) {
         return rc;
@@ -111,27 +131,46 @@ static void log_outcome(const struct sync *s)
 
 /* --- the steps --- */
 
-/* Whether the target has refused what was asked of it, and would do so again. */
-static bool is_lasting(int rc)
+/* Find the marks of the target's other writers. A mark is named "JOB/TARGET". */
+static int list_other_writers(struct remote *r, struct texts *others, struct error *e)
 {
-    return rc == MILL_EIO || rc == MILL_EREJECTED || rc == MILL_EINVAL || rc == MILL_ELIMIT;
-}
-
-/* A mark is named "JOB/TARGET". */
-static int settle_ownership(struct sync *s, struct error *e)
-{
-    struct remote *r = s->remote;
-    if (s->request.extra != SYNC_EXTRA_IF_ALONE || s->counts.extra == 0) {
-        return 0;
-    }
+    const struct sync_reader *reader = r->base.ops->remote->reader;
     OWNED_TEXTS marks = {0};
-    int rc = r->base.ops->remote->reader->list_marks(r, &marks, e);
+    int rc = reader->list_marks(r, &marks, e);
     for (uint32_t i = 0; i < marks.count; i++) {
         const char *slash = strchr(marks.items[i], '/');
         if (slash != NULL && strcmp(marks.items[i], r->name) != 0 &&
-            sync_targets_may_be_one(slash + 1, r->base.graph->target)) {
-            s->request.extra = SYNC_EXTRA_UNOWNED;
+            reader->may_be_same(r->base.graph, slash + 1, NULL)) {
+            texts_add(others, memory_text(marks.items[i]));
         }
+    }
+    return rc;
+}
+
+/* Only the first writer finds the target empty. The others would never notice the loss. */
+static void warn_of_other_writer(const struct remote *r, const char *mark)
+{
+    const char *slash = strchr(mark, '/');
+    OWNED char *name = memory_copy(mark, (size_t)(slash - mark));
+    OWNED char *job = text_shell_word(name);
+    OWNED char *word = text_shell_word(slash + 1);
+    doubts_note(mark,
+                "%s: %s has lost its rows, and may have had those of another output too. "
+                "`tidemill sync %s %s` brings these back",
+                r->base.graph->label, r->base.graph->target, job, word);
+}
+
+static int consider_other_writers(struct sync *s, struct error *e)
+{
+    bool must_be_alone = s->request.extra == SYNC_EXTRA_IF_ALONE && s->counts.extra > 0;
+    bool warns = s->request.is_lost && !s->request.is_check;
+    OWNED_TEXTS others = {0};
+    int rc = must_be_alone || warns ? list_other_writers(s->remote, &others, e) : 0;
+    if (must_be_alone && others.count > 0) {
+        s->request.extra = SYNC_EXTRA_UNOWNED;
+    }
+    for (uint32_t i = 0; i < others.count && warns; i++) {
+        warn_of_other_writer(s->remote, others.items[i]);
     }
     return rc;
 }
@@ -141,25 +180,11 @@ static bool deletes_extra(const struct sync *s)
     return s->counts.extra > 0 && s->request.extra >= SYNC_EXTRA_IF_ALONE;
 }
 
-/* The job cannot tell whether it still has the input of the results that it takes back. */
-static int save_finals(const struct sync *s, struct sync_comparison *c, struct error *e)
+static bool must_save(const struct sync *s)
 {
     const struct sync_request *q = &s->request;
-    const struct graph_output *g = s->remote->base.graph;
-    if (!q->is_restored || q->is_check || q->open_from_ms == SYNC_NONE_FINAL) {
-        return 0;
-    }
-    OWNED char *path = NULL;
-    int rc = sync_comparison_save(c, deletes_extra(s), &path, e);
-    if (rc == 0 && path != NULL) {
-        log_warn_once(path,
-                      "%s: the job takes back rows that %s got after the backup, also final ones "
-                      "(overwritten: %" PRIu64 ", deleted: %" PRIu64 "). It computes them again if "
-                      "their input is still there. Otherwise copy them from %s",
-                      g->label, g->target, s->counts.changed,
-                      deletes_extra(s) ? s->counts.extra : 0, path);
-    }
-    return rc;
+    return !q->is_check && ((q->is_restored && sync_restore_needs_saving(s->remote)) ||
+                            (q->has_forgotten && deletes_extra(s)));
 }
 
 static int compare(struct sync *s, struct sync_comparison *c, struct error *e)
@@ -172,8 +197,9 @@ static int compare(struct sync *s, struct sync_comparison *c, struct error *e)
     rc = rc == 0 ? reader->list_keys(r, s->request.open_from_ms, c, e) : rc;
     rc = rc == 0 ? sync_comparison_finish(c, e) : rc;
     s->counts = c->counts;
-    rc = rc == 0 ? settle_ownership(s, e) : rc;
-    return rc == 0 ? save_finals(s, c, e) : rc;
+    s->cannot_judge = c->lacks_windows || s->request.open_from_ms == SYNC_ANY_FINAL;
+    rc = rc == 0 ? consider_other_writers(s, e) : rc;
+    return rc == 0 && must_save(s) ? sync_comparison_save(c, deletes_extra(s), &s->saved, e) : rc;
 }
 
 /* The comparison may have taken long, and another store may have adopted the target meanwhile. */
@@ -189,7 +215,7 @@ static int delete_extra(struct sync *s, const struct sync_comparison *c, struct 
         return rc != 0 ? rc : remote_mark_changed(r, e);
     }
     rc = r->base.ops->remote->reader->remove(r, &c->extra, e);
-    if (is_lasting(rc)) {
+    if (sync_is_lasting(rc)) {
         s->delete_error = *e;
         s->request.suspects = true;
         return 0;
@@ -241,7 +267,7 @@ static int send_difference(struct sync *s, struct error *e)
     OWNED char *list = file_of(s, "json");
     int rc = sync_comparison_open(&c, r, list, e);
     rc = rc == 0 ? compare(s, &c, e) : rc;
-    if (is_lasting(rc)) {
+    if (sync_is_lasting(rc)) {
         s->unread_error = *e;
         s->unread = s->unread_error.message;
         s->counts = (struct sync_counts){0};
@@ -372,6 +398,12 @@ static int publish_unread(struct remote *r, const struct publication *first, str
     return rc == 0 ? publish_plain(first, NULL, e) : remote_fail(r, rc, e);
 }
 
+/* Such a sync was planned for the target of its time. It must not delete what has come since. */
+static bool is_of_backup(const struct remote *r, const struct publication *p)
+{
+    return p->manifest->epoch <= r->sync.restored_epoch;
+}
+
 int sync_publish(const struct publication *first, struct error *e)
 {
     struct remote *r = (struct remote *)first->output;
@@ -390,7 +422,8 @@ int sync_publish(const struct publication *first, struct error *e)
         }
         struct sync s = {r, p, .unread = NULL};
         if (sync_request_find(p->manifest, &s.request)) {
-            rc = run_sync(&s, e);
+            rc = is_of_backup(r, p) ? publish_plain(p, p->next, e) : run_sync(&s, e);
+            memory_free(s.saved);
             p = takes_many ? p->next : NULL;
         } else {
             rc = publish_plain(p, end, e);

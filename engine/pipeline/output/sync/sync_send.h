@@ -8,8 +8,8 @@
  * read back gets all rows, like those of any batch.
  *
  * The report is a JSON object in repairs/ of the data directory, beside the list of differences.
- * The next sync of the target replaces both, and the next check those of a check. After a restore,
- * the rows that may be final are saved first (sync_saved.h).
+ * The next sync of the target replaces both, and the next check those of a check. Rows that the job
+ * may be unable to compute again are saved before they change (sync_saved.h).
  *
  * @thread publishing
  */

@@ -66,6 +66,13 @@ local function form_of(output, rows, hash_of_steps)
       { target.key_of or false, target.computes or false })
 end
 
+--- Whether a step turns changing rows into events, which no snapshot repeats.
+---@param node table
+---@return boolean
+local function makes_events(node)
+   return not node.changes and node.input ~= nil and node.input.changes ~= nil
+end
+
 ---@param output table
 ---@return boolean of_snapshots each source begins with all rows of its tables
 ---@return boolean of_pushed a source cannot get its input again
@@ -75,6 +82,7 @@ local function describe_sources(output)
       if node.source and not rooms.can(node.source).takes_snapshots then
          of_snapshots, of_pushed = false, of_pushed or node.is_received or false
       end
+      of_snapshots = of_snapshots and not makes_events(node)
    end
    return of_snapshots, of_pushed
 end

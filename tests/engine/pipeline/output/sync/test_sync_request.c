@@ -38,11 +38,10 @@ static void the_name_of_a_table_makes_no_sync(void **state)
 static void a_table_may_be_spelt_in_several_ways(void **state)
 {
     (void)state;
-    assert_true(sync_targets_may_be_one("postgres:t", "postgres:public.\"T\"/more"));
-    assert_false(sync_targets_may_be_one("postgres:a.t", "postgres:b.t"));
-    assert_false(sync_targets_may_be_one("postgres:t", "postgres:at"));
-    assert_false(sync_targets_may_be_one("postgres:t", "sqlite:t"));
-    assert_false(sync_targets_may_be_one("redis:user:", "redis:count:user:"));
+    assert_true(sync_tables_may_be_one("postgres:t", "postgres:public.\"T\"/more"));
+    assert_false(sync_tables_may_be_one("postgres:a.t", "postgres:b.t"));
+    assert_false(sync_tables_may_be_one("postgres:t", "postgres:at"));
+    assert_false(sync_tables_may_be_one("postgres:t", "sqlite:t"));
 }
 
 TEST_SUITE()
