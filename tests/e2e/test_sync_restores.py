@@ -7,8 +7,8 @@ import pytest
 import control
 import stepping
 from harness import check, check_equal, wait_until
-from syncing import (BY_WINDOW, HOUR, T0, TABLE, TICKETS, TOTALS, WINDOWS, Desk, lose_two_batches,
-                     ticket)
+from syncing import (BY_WINDOW, HOUR, T0, TABLE, TICKETS, TOTALS, WINDOWS, Desk,
+                     lose_closed_windows, lose_two_batches, ticket)
 
 UNJUDGED = "may also have stale ones, which a sync cannot tell"
 OWNED = TABLE + ", owns = true"
@@ -84,10 +84,20 @@ def test_a_script_that_is_newer_than_the_backup_syncs_before_it_reads(place, is_
     check_equal(desk.rows("SELECT id, v FROM t"), [("a", 7), ("c", 1)], "the table")
 
 
-def test_a_restored_job_with_a_long_interval_syncs_at_once(place):
+def test_the_first_batch_of_a_newer_script_overwrites_no_closed_window_unsaved(place):
+    desk = Desk(place, WINDOWS, BY_WINDOW)
+    lose_closed_windows(desk, list)
+    desk.save(WINDOWS + ":filter(function(_, n) return n > 0 end)", BY_WINDOW)
+    desk.once()
+    check(3 in [row["v"] for row in desk.saved_rows()], "saved: {}", desk.saved_rows())
+
+
+@pytest.mark.parametrize("more", ["", "-- a comment"])
+def test_a_restored_job_with_a_long_interval_syncs_at_once(place, more):
     desk = Desk(place)
     lose_two_batches(desk)
-    place.start("run", "j.lua", "--option", "batch=24h").wait_for_text("until the job has caught up")
+    desk.save(TICKETS, more=more)
+    place.start("run", "j.lua", "--option", "batch=24h")
     wait_until(lambda: desk.rows() == [(1, "ann")], "the table is right")
 
 
@@ -96,7 +106,7 @@ def test_a_restore_saves_the_rows_of_input_that_is_gone(place):
     lose_two_batches(desk)
     for name in ("00002.json", "00003.json"):
         (place / "in" / name).unlink()
-    desk.once().says("copy them from")
+    desk.once().says("until the job has caught up").says("copy them from")
     check_equal(desk.saved_rows(), [{"id": 1, "v": "bob"}, {"id": 2, "v": "bob"}], "the saved rows")
 
 
@@ -164,6 +174,32 @@ def test_rows_from_before_a_state_are_deleted_only_with_the_flag(place, before, 
     check(("a",) in desk.rows("SELECT id FROM t"), "the old row is gone")
     check("saved" in desk.sync("--delete"), "the report names no file")
     check("a" in [row["id"] for row in desk.saved_rows()], "the old row is not saved")
+
+
+def test_final_windows_that_become_updates_send_their_open_rows(place):
+    desk = Desk(place, WINDOWS.replace(', { emit = "update" }', ""), BY_WINDOW)
+    desk.once(event(0), event(HOUR, 2))
+    desk.save(WINDOWS, BY_WINDOW)
+    desk.once()
+    check_equal(desk.rows("SELECT v FROM t"), [(1,), (2,)], "the table")
+
+
+def test_an_edit_of_values_is_no_trouble_for_a_table_of_others(place):
+    desk = Desk(place, ':key_by("id"):latest()', 'key = "id", create = true, owns = false')
+    desk.once(event(0))
+    desk.sql("INSERT INTO t (id) VALUES ('theirs')")
+    desk.save(':key_by("id"):latest():map_values(function(e) return { n = e.n + 1, t = e.t } end)',
+              'key = "id", create = true, owns = false')
+    desk.once().says_not("tidemill sync")
+    check_equal(desk.rows("SELECT id, n FROM t"), [("a", 2), ("theirs", None)], "the table")
+
+
+@pytest.mark.gate
+def test_a_stage_without_state_may_come_before_a_table(place):
+    desk = Desk(place, ":repartition(2)", "create = true")
+    desk.once(event(0))
+    desk.once(event(1))
+    check_equal(desk.rows("SELECT n FROM t"), [(1,), (1,)], "the table")
 
 
 def test_a_job_that_finds_a_shared_table_empty_names_the_other_writer(place):

@@ -7,7 +7,7 @@
 #include "pipeline/output/row_view.h"
 
 #define HEAD_BYTES 16
-#define FORM_BYTES 56
+#define FORM_BYTES 64
 #define FILE_BYTES (HEAD_BYTES + 2 * LIMIT_OUTPUTS_MAX * FORM_BYTES)
 
 /* FINALS_ALL: the output gets events or final results, and has no current rows. */
@@ -19,8 +19,9 @@ struct sync_form {
     uint64_t shape; /* of the output's options */
     uint64_t finals;
     uint64_t open_ms;
-    uint64_t since;   /* the batch from which on its states have all their input */
-    uint64_t is_gone; /* the script has no such output */
+    uint64_t since;      /* the batch from which on its states have all their input */
+    uint64_t keeps_rows; /* the setting */
+    uint64_t is_gone;    /* the script has no such output */
 };
 
 static struct remote *synced_output(const struct job *job, uint32_t output)
@@ -57,9 +58,11 @@ static uint64_t find_since(const struct job *job, const struct graph_output *o)
     uint64_t since = 1;
     for (uint32_t i = 0; i < job->graph->stage_count; i++) {
         const struct graph_stage *s = &job->graph->stages[i];
+        if (!is_upstream[s->operator_id] || !s->has_state) {
+            continue;
+        }
         const struct identity *state = identity_find(&job->identities, IDENTITY_STATE, i);
-        if (is_upstream[s->operator_id] && state != NULL && state_changes_has_memory(state, s) &&
-            state_memory_of(s) == MEMORY_ALL) {
+        if (state_changes_has_memory(state, s) && state_memory_of(s) == MEMORY_ALL) {
             since = max_u64(since, state->history.since);
         }
     }
@@ -88,6 +91,7 @@ static struct sync_form form_of(const struct job *job, const struct remote *r)
         .finals = finals_of(r),
         .open_ms = settings_count_or_zero(&g->current, "open_ms"),
         .since = find_since(job, g),
+        .keeps_rows = settings_flag(&g->current, "keeps_rows"),
     };
     row_view_destroy(v);
     return form;
@@ -119,6 +123,7 @@ static struct sync_form form_at(const struct buffer *file, size_t at)
     form.finals = reader_u64(&in);
     form.open_ms = reader_u64(&in);
     form.since = reader_u64(&in);
+    form.keeps_rows = reader_u64(&in);
     form.is_gone = reader_u64(&in);
     return form;
 }
@@ -126,8 +131,8 @@ static struct sync_form form_at(const struct buffer *file, size_t at)
 /* A full file forgets the outputs that have been gone for longest. */
 static void add_form(struct buffer *file, const struct sync_form *f)
 {
-    const uint64_t fields[] = {f->target,  f->steps, f->shape,  f->finals,
-                               f->open_ms, f->since, f->is_gone};
+    const uint64_t fields[] = {f->target,  f->steps, f->shape,      f->finals,
+                               f->open_ms, f->since, f->keeps_rows, f->is_gone};
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
         (void)!bytes_add_u64(file, fields[i]);
     }
@@ -150,18 +155,17 @@ static unsigned find_reasons(const struct remote *r, const struct sync_form *now
                              const struct sync_form *before, bool is_comparable)
 {
     bool is_refreshed = r->base.graph->has_current_rows;
-    if (before == NULL) {
-        return is_refreshed ? 0 : SYNC_NEW;
-    }
-    if (before->finals == FINALS_ALL) {
-        return SYNC_FORGOT;
+    if (before == NULL || before->finals == FINALS_ALL) {
+        return (is_refreshed ? 0u : SYNC_NEW) | (before == NULL ? 0u : SYNC_FORGOT);
     }
     bool has_new_steps =
         now->steps != before->steps && (!is_refreshed || r->base.ops->remote->reader != NULL);
     bool is_edited = is_comparable && (has_new_steps || now->shape != before->shape);
+    bool has_same_keys = now->keeps_rows && before->keeps_rows && now->shape == before->shape;
+    unsigned edit = has_same_keys ? SYNC_NEW_VALUES : SYNC_EDITED;
     bool has_fewer_finals = now->finals < before->finals ||
                             (before->finals == FINALS_WINDOWS && now->open_ms > before->open_ms);
-    return (before->is_gone ? SYNC_RETURNED : 0u) | (is_edited ? SYNC_EDITED : 0u) |
+    return (before->is_gone ? SYNC_RETURNED : 0u) | (is_edited ? edit : 0u) |
            (has_fewer_finals || now->since > before->since ? SYNC_FORGOT : 0u);
 }
 

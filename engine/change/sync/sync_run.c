@@ -393,17 +393,19 @@ static void ask_for_first_batch(struct job *job)
     }
 }
 
-/* A stale row of a window would be final once the first batch's input has closed that window. */
-static bool needs_sync_before_input(const struct job *job)
+/* A restored job hurries to its sync. If it has final rows, that batch takes no input, which might
+ * make a stale row final. */
+static void plan_first_batch_of_restore(struct job *job)
 {
-    bool needs = false;
     for (uint32_t i = 0; i < job->output_count && job->data->last.number > 0; i++) {
         const struct remote *r = remote_at(job, i);
         unsigned reasons = r == NULL ? 0 : r->sync.reasons & SYNC_DUE;
-        needs = needs || ((reasons & SYNC_RESTORED) != 0 && output_has_finals(r->base.graph) &&
-                          sync_plan_is_automatic(r->base.graph, reasons));
+        if ((reasons & SYNC_RESTORED) != 0 && sync_plan_is_automatic(r->base.graph, reasons)) {
+            job->changes.awaits_end = true;
+            job->changes.takes_no_input =
+                job->changes.takes_no_input || output_has_finals(r->base.graph);
+        }
     }
-    return needs;
 }
 
 static bool can_sync(const struct runner *r)
@@ -496,7 +498,7 @@ static int step(struct runner_sync *base, struct runner *r, struct error *e)
     }
     if (lacks_first_batch(d->job)) {
         ask_for_first_batch(d->job);
-        d->job->changes.takes_no_input = needs_sync_before_input(d->job);
+        plan_first_batch_of_restore(d->job);
         base->is_wanted = base->is_wanted || d->job->changes.takes_no_input;
         return await_first_batch(s);
     }

@@ -218,8 +218,8 @@ static int save(struct sql_output *o, const char *query, const char *keys, struc
 
 static const struct read_back_ops read_back = {
     .key = POSTGRES_KEY,
-    .selection =
-        "SELECT (SELECT to_json(w.*) FROM (SELECT <w, |t.%n>) w) FROM %t t, " POSTGRES_ROWS_OF_KEYS,
+    .selection = "SELECT (SELECT to_json(w.*) FROM (SELECT <w, |t.%n>) w) FROM %t t "
+                 "WHERE EXISTS (SELECT FROM " POSTGRES_ROWS_OF_KEYS ")",
     .removal = "DELETE FROM %t t USING " POSTGRES_ROWS_OF_KEYS,
     .keys_bytes = 256 * KIB,
     .save = save,

@@ -15,6 +15,7 @@
  *     finals     rows that leave the job and stay in the target: "windows", "any"; missing: none
  *     open_ms    with "windows": a window is final so long after it has closed
  *     earlier_ms with "windows": a row's window begins so much before that of the last stage
+ *     keeps_rows the steps after the last state drop no row, and change no key
  *     keeps_last the target keeps each key's last message
  *     only_adds  with "windows": no row is ever withdrawn
  *     of_pushed  a source gets its input from senders, which do not repeat it
@@ -46,12 +47,13 @@ enum sync_reason {
     SYNC_FORGOT = 1 << 3,   /**< it may have rightful rows of the job that the job has forgotten */
     SYNC_NEW = 1 << 4,      /**< the output is younger than its rows */
     SYNC_EDITED = 1 << 5,
-    SYNC_SKIPPED = 1 << 6,   /**< waiting rows were dropped or given up; they may fail again */
-    SYNC_HAS_EXTRA = 1 << 7, /**< a sync has left rows that the job does not have */
-    SYNC_UNREAD = 1 << 8,    /**< a sync could not look for such rows */
-    SYNC_OLDER = 1 << 9,     /**< the target comes from a backup */
-    SYNC_RETURNED = 1 << 10, /**< the job has run without the output for a while */
-    SYNC_UNJUDGED = 1 << 11  /**< a sync could not tell stale rows from those that must stay */
+    SYNC_SKIPPED = 1 << 6,    /**< waiting rows were dropped or given up; they may fail again */
+    SYNC_HAS_EXTRA = 1 << 7,  /**< a sync has left rows that the job does not have */
+    SYNC_UNREAD = 1 << 8,     /**< a sync could not look for such rows */
+    SYNC_OLDER = 1 << 9,      /**< the target comes from a backup */
+    SYNC_RETURNED = 1 << 10,  /**< the job has run without the output for a while */
+    SYNC_UNJUDGED = 1 << 11,  /**< a sync could not tell stale rows from those that must stay */
+    SYNC_NEW_VALUES = 1 << 12 /**< as SYNC_EDITED, but no key can be stale */
 };
 
 /** The reasons that another sync without options would not remove. */

@@ -73,12 +73,12 @@ local function makes_events(node)
    return not node.changes and node.input ~= nil and node.input.changes ~= nil
 end
 
----@param output table
+---@param rows table
 ---@return boolean of_snapshots each source begins with all rows of its tables
 ---@return boolean of_pushed a source cannot get its input again
-local function describe_sources(output)
+local function describe_sources(rows)
    local of_snapshots, of_pushed = true, false
-   for _, node in ipairs(nodes_before(output, function(n) return n.source end)) do
+   for _, node in ipairs(nodes_before({ input = rows }, function(n) return n.source end)) do
       if node.source and not rooms.can(node.source).takes_snapshots then
          of_snapshots, of_pushed = false, of_pushed or node.is_received or false
       end
@@ -96,6 +96,15 @@ local function only_adds(output, rows)
    return keeps_keys and changes.never_go and not (changes.dropped_by or rows.nulls_from) or false
 end
 
+---@param output table
+---@param rows table
+---@return boolean
+local function keeps_rows(output, rows)
+   local changes = rows.changes
+   return not (changes.dropped_by or changes.shares_keys or rows.nulls_from
+      or output.target_rows.reads_value)
+end
+
 --- Let an output describe its current rows when the job is planned.
 ---@param output table its `owns_target` is the script's option `owns`
 ---@param rows table
@@ -104,13 +113,13 @@ function M.note(output, rows)
    local owns = ({ [true] = "yes", [false] = "no" })[output.owns_target]
    function output.describe_current(hash_of_steps)
       local finals = finals_of(output, rows)
-      local of_snapshots, of_pushed = describe_sources(output)
+      local of_snapshots, of_pushed = describe_sources(rows)
       return {
          form = form_of(output, rows, hash_of_steps), syncs = syncs,
          owns = owns or syncs and "if made" or nil,
          finals = finals, open_ms = finals == "windows" and open_ms_of(output, rows) or nil,
          keeps_last = output.target_rows.keeps_last or nil,
-         only_adds = only_adds(output, rows),
+         only_adds = only_adds(output, rows), keeps_rows = keeps_rows(output, rows),
          of_snapshots = of_snapshots, of_pushed = of_pushed,
          earlier_ms = finals == "windows" and earlier_ms_of(rows) or nil,
       }

@@ -10,9 +10,9 @@ static void a_request_travels_with_the_settings(void **state)
 {
     (void)state;
     const struct sync_request requests[] = {
-        {true, false, true, SYNC_EXTRA_DELETED, SYNC_NONE_FINAL, true, false},
-        {false, true, false, SYNC_EXTRA_UNOWNED, SYNC_ANY_FINAL, false, true},
-        {false, false, true, SYNC_EXTRA_IF_ALONE, 1714557600001, false, false},
+        {true, false, true, SYNC_EXTRA_DELETED, SYNC_NONE_FINAL, true, false, false},
+        {false, true, false, SYNC_EXTRA_UNOWNED, SYNC_ANY_FINAL, false, false, true},
+        {false, false, true, SYNC_EXTRA_IF_ALONE, 1714557600001, false, true, false},
     };
     for (const struct sync_request *q = requests; q < requests + 3; q++) {
         OWNED_BUFFER name = {.max = 1024};
@@ -22,7 +22,7 @@ static void a_request_travels_with_the_settings(void **state)
         assert_true(found.is_check == q->is_check && found.suspects == q->suspects &&
                     found.is_asked == q->is_asked && found.extra == q->extra &&
                     found.is_restored == q->is_restored && found.open_from_ms == q->open_from_ms &&
-                    found.has_forgotten == q->has_forgotten);
+                    found.is_lost == q->is_lost && found.has_forgotten == q->has_forgotten);
     }
 }
 
