@@ -185,13 +185,12 @@ def test_final_windows_that_become_updates_send_their_open_rows(place):
 
 
 def test_an_edit_of_values_is_no_trouble_for_a_table_of_others(place):
-    desk = Desk(place, ':key_by("id"):latest()', 'key = "id", create = true, owns = false')
+    desk = Desk(place, TOTALS, TABLE + ", owns = false")
     desk.once(event(0))
-    desk.sql("INSERT INTO t (id) VALUES ('theirs')")
-    desk.save(':key_by("id"):latest():map_values(function(e) return { n = e.n + 1, t = e.t } end)',
-              'key = "id", create = true, owns = false')
+    desk.sql("INSERT INTO t VALUES ('theirs', 1)")
+    desk.save(TOTALS + ":map_values(function(n) return 2 * n end)", TABLE + ", owns = false")
     desk.once().says_not("tidemill sync")
-    check_equal(desk.rows("SELECT id, n FROM t"), [("a", 2), ("theirs", None)], "the table")
+    check_equal(desk.rows(), [("a", 2), ("theirs", 1)], "the table")
 
 
 @pytest.mark.gate
