@@ -165,7 +165,7 @@ def check_word_count(place, out="out", input_folder="in"):
 # --- what may be left -----------------------------------------------------------------------------
 
 DATA_ENTRIES = {"LOCK", "EPOCHS", "GROWTH", "store", "outbox", "spill", "dead_letters",
-                "received", "late", "past", "before-fresh"}
+                "received", "late", "past", "before-fresh", "used"}
 
 
 def check_nothing_temporary(data_folder, *out_folders):
