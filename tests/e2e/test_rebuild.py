@@ -154,7 +154,8 @@ def test_a_mixed_state_is_a_trouble_until_its_advice_is_followed(place, option):
     check_equal(shop.troubles(), ["state_mixed"], "the troubles after a restart")
     shop.reload(*words).exits(0)
     check(b"finds no state" in shop.reload("--rebuild").exits(0).out, "nothing is left to rebuild")
-    check_equal(shop.troubles(), [], "the troubles")
+    keeps_stale_rows = option == "--reset-state"
+    check_equal(shop.troubles(), ["output_out_of_sync"] * keeps_stale_rows, "the troubles")
     shop.feed()
     mixed = collections.Counter(shop.totals()) + collections.Counter(shop.totals(first=4))
     wanted = {"--rebuild": shop.totals(2), "--keep-state": dict(mixed),
