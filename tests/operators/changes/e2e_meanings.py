@@ -58,6 +58,8 @@ def test_a_derived_state_comes_and_goes_by_itself(place):
     plain = ":map_values(function(n) return {n = n} end)" + to_table()
     run(place, sums + plain, "a1 b2").exits(0)
     run(place, sums + SMALL + plain, "c3").exits(0).says("gets all current rows")
+    run(place, sums + SMALL + plain).exits(0).says("`tidemill sync job sqlite:t`")
+    place.run("sync", "job", "sqlite:t").exits(0)
     run(place, sums + SMALL + plain, "a20").exits(0).says_not("warning")
     check_equal(table(place), {"b": 2, "c": 3}, "the table")
     run(place, sums + plain, "b20").exits(0).says("keeps the rows that it has")

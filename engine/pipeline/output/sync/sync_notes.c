@@ -181,8 +181,8 @@ static const char *first_cause(unsigned reasons)
         {SYNC_SKIPPED, "rows that waited for it were dropped"},
         {SYNC_NEW, "the output is new, and gets a row only when that changes"},
         {SYNC_EDITED | SYNC_NEW_VALUES,
-         "the output, or a step such as map_values before it, was edited, and a row "
-         "keeps its old form until it changes"},
+         "the output, or a step such as filter or map_values before it, was edited, and a row "
+         "stays as it is until it changes"},
         {SYNC_RETURNED, "the output was missing from an earlier script"},
     };
     for (size_t i = 0; i < sizeof causes / sizeof *causes; i++) {
