@@ -121,6 +121,18 @@ def test_a_target_is_made_right_by_the_command_and_after_a_restore(place, kind):
     check_equal(counts(desk.sync("--check")), {"same": len(desk.right)}, "the last check")
 
 
+@pytest.mark.parametrize("kind", [Table, Hash])
+def test_a_sync_that_only_deletes_moves_the_mark(place, kind):
+    """So a backup of the job from before it is known to be older than the target."""
+    target = kind(place)
+    desk = ServedDesk(place, target)
+    desk.change().once()
+    target.put("stale", 1)
+    desk.ask("backup", "-q", "j", "saved").exits(0)
+    check_equal(counts(desk.sync())["deleted"], 1, "the deleted rows")
+    desk.ask("run", "--once", "--data", "saved", "j.lua").exits(3).says("it is an old copy")
+
+
 @pytest.mark.parametrize("kind", [Table, Hash, SortedSet])
 def test_a_lost_target_is_filled_again(place, kind):
     target = kind(place)

@@ -269,14 +269,18 @@ def test_the_first_edition_has_a_trouble_until_the_command_has_run(place):
     check_equal((desk.rows(), troubles(job)), ([(1, "ann")], []), "the table and the troubles")
 
 
-def test_a_second_restore_syncs_although_the_mark_fits(place):
-    desk = Desk(place, program=DEBUG)
+@pytest.mark.parametrize("edition", [FIRST, "tidemill.v2"])
+def test_a_second_restore_is_noticed_although_the_mark_fits(place, edition):
+    desk = Desk(place, table=TABLE + ", owns = true", edition=edition, program=DEBUG)
     lose_two_batches(desk)
     desk.ask("run", "--once", "j.lua", env={"TIDEMILL_FAILPOINT": "commit_before_write:kill@1"},
              may_die=True).exits(-9, 137)
     check_equal(desk.rows("SELECT epoch FROM tidemill_marks"), [(1,)], "the replaced mark")
     desk.restore()
-    desk.once()
+    end = desk.once()
+    if edition == FIRST:
+        end.says("`tidemill sync j sqlite:t`")
+        desk.sync()
     check_equal(desk.rows(), [(1, "ann")], "the table")
 
 
@@ -396,6 +400,14 @@ def test_a_fresh_start_deletes_nothing_unasked(place):
     check_equal(desk.rows(), [(2, 20)], "the table, which is all the job's again")
 
 
+def test_a_second_fresh_start_names_the_rows_from_before_the_first(place):
+    desk = Desk(place, TOTALS, edition=FIRST)
+    desk.once({"id": 1, "n": 1})
+    (place / "in/00001.json").unlink()
+    desk.once(words=["--fresh", "--discard"])
+    desk.once({"id": 2, "n": 2}, words=["--fresh", "--discard"]).says("`tidemill sync j sqlite:t`")
+
+
 def test_the_rows_of_a_state_that_was_reset_are_a_trouble(place):
     desk = Desk(place, TOTALS + ':named("totals")')
     desk.once({"id": 1, "n": 1})
@@ -421,6 +433,18 @@ def test_a_restore_keeps_closed_windows_whose_input_is_gone(place):
     desk.once()
     desk.sync()
     check_equal((desk.rows(), len(right)), (right, 5), "the table")
+
+
+def test_a_table_from_before_a_sync_that_only_deleted_is_noticed(place):
+    desk, right = three_tickets(place)
+    desk.sql("INSERT INTO t VALUES (9, 'cy')")
+    shutil.copy(place / "a.db", place / "old.db")
+    desk.sync()
+    desk.once()
+    (place / "old.db").rename(place / "a.db")
+    desk.ask("run", "--once", "j.lua").exits(3).says("restored from a backup")
+    desk.once(words=["--publish-again", "sqlite:t"])
+    check_equal(desk.rows(), right, "the table")
 
 
 def test_a_table_of_windows_from_a_backup_loses_its_stale_rows(place):

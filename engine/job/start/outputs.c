@@ -254,14 +254,14 @@ static void warn_of_repeats(struct job *job)
 }
 
 /* A target without a mark may have got rows since the backup. So may one whose mark fits, if an
- * earlier restore has replaced that mark; this counts only where a sync runs by itself. */
+ * earlier restore has replaced that mark. */
 static int note_restored(struct job *job, struct error *e)
 {
     int rc = 0;
     for (uint32_t i = 0; i < job->output_count && rc == 0; i++) {
         struct remote *r = remote_of(job->outputs[i]);
         const struct graph_output *g = job->outputs[i]->graph;
-        if (r == NULL || (r->has_marks && !output_syncs_itself(g))) {
+        if (r == NULL) {
             continue;
         }
         rc = sync_notes_add_restored(&r->sync, e);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/min_max.h"
 #include "base/text.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/output/forms/spool.h"
@@ -320,6 +321,14 @@ void remote_note_content(struct remote *r)
     }
 }
 
+/* A mark that was replaced may say "no rows" of a target that has some. */
+static bool may_have_rows(const struct remote *r)
+{
+    const struct output_env *env = r->base.env;
+    return r->mark.epoch > 0 || !is_inherited(r) ||
+           remote_notes_was_used(env->disk, env->data_folder, r->base.graph->target);
+}
+
 /* Note why the target may not have the job's rows, once it has the job's mark. */
 static int note_other_rows(struct remote *r, struct error *e)
 {
@@ -331,9 +340,7 @@ static int note_other_rows(struct remote *r, struct error *e)
     unsigned reason = reasons[verdict];
     /* A new store sends all its rows in any case, but cannot withdraw those of the former one. */
     if (verdict == MARK_FOREIGN && r->sent == 0) {
-        reason = r->mark.epoch == 0                    ? 0
-                 : r->base.ops->remote->reader == NULL ? SYNC_UNREAD
-                                                       : reason;
+        reason = !may_have_rows(r) ? 0 : r->base.ops->remote->reader == NULL ? SYNC_UNREAD : reason;
     }
     bool is_other = verdict == MARK_MISSING || verdict == MARK_UNUSED ||
                     (verdict == MARK_FOREIGN && !is_inherited(r));
@@ -349,7 +356,7 @@ static int replace_mark(struct remote *r, struct error *e)
     uint64_t epoch = override == OVERRIDE_ASSUME_PUBLISHED ? r->sent : r->published;
     struct mark ours = mark_up_to(r, epoch);
     bool is_foreign = verdict_of(r) == MARK_FOREIGN;
-    bool has_others = is_foreign && r->mark.epoch > 0;
+    bool has_others = r->mark.epoch > 0 && (is_foreign || epoch == 0);
     int rc = has_others ? remote_note_used(r, true, e) : 0;
     rc = rc == 0 ? note_other_rows(r, e) : rc;
     rc = rc == 0 ? r->base.ops->remote->put_mark(r, &ours, e) : rc;
@@ -521,6 +528,19 @@ int remote_publish(const struct publication *p, struct error *e)
     uint64_t epoch = remote_last_manifest(r, p)->epoch;
     if (rc == 0 && r->has_marks && epoch > r->published) {
         r->published = epoch;
+    }
+    return conclude(r, rc, true, e);
+}
+
+int remote_publish_mark(struct remote *r, const struct manifest *m, struct error *e)
+{
+    struct mark next = remote_mark_after(r, m, MARK_ALL_ROWS);
+    r->sent = max_u64(r->sent, m->epoch);
+    int rc = r->mark.epoch == 0 ? remote_note_used(r, true, e) : 0;
+    rc = rc == 0 ? r->base.ops->remote->swap_mark(r, &next, e) : rc;
+    if (rc == 0) {
+        r->mark = next;
+        r->published = max_u64(r->published, m->epoch);
     }
     return conclude(r, rc, true, e);
 }

@@ -60,9 +60,9 @@ struct remote_ops {
     int (*send)(struct remote *r, const struct publication *p, uint64_t skipped, struct error *e);
     /** Called once after each connect, even if the connect failed. NULL: nothing stays open. */
     void (*disconnect)(struct remote *r);
-    /** For a cluster: read the mark of remote_mark_name again, as `connect` does. */
+    /** For clusters and syncs: read the mark of remote_mark_name again, as `connect` does. */
     int (*read_mark)(struct remote *r, struct mark *found, struct error *e);
-    /** For a cluster: replace the mark of remote_mark_name if it still equals remote.mark, and else
+    /** Likewise: replace the mark of remote_mark_name if it still equals remote.mark, and else
      *  fail. NULL: the kind's rows go through no topic. */
     int (*swap_mark)(struct remote *r, const struct mark *mark, struct error *e);
     /** Marks expire: write the mark again after this long without rows. 0: marks do not expire. */
@@ -154,6 +154,9 @@ int remote_note_made(struct remote *r, bool is_made, struct error *e);
 int remote_note_lost(struct remote *r, const struct mark *found, struct error *e);
 /** After the job has changed its target: note whether that has rows. A failure disconnects. */
 void remote_note_content(struct remote *r);
+
+/** Move the mark to a manifest whose rows the target has already. @return as remote_publish */
+int remote_publish_mark(struct remote *r, const struct manifest *m, struct error *e);
 
 /** Returns the mark of a target that has the first `rows` rows of a manifest (or MARK_ALL_ROWS). */
 struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows);

@@ -101,7 +101,7 @@ local function judge_unaided(s, found)
    local any = wrong or extra
    if trouble then
       world.count("troubles")
-   elseif any and not s.is_blind then
+   elseif any then
       fail("%s, and there is no trouble", any)
    end
    return wrong, extra
@@ -195,6 +195,6 @@ return function(s)
    end
    s.unknown, s.is_loss_unseen, s.is_dismissed = {}, false, false
    s.is_unsure = s.is_unsure and found.extra[1] ~= nil
-   s.is_blind, s.emptied = false, nil
+   s.emptied = nil
    for _, key in ipairs(found.extra) do s.unknown[key], s.damaged[key] = true, true end
 end

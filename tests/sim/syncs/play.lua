@@ -10,7 +10,6 @@
 ---     maybe_stale     likewise, but only by being there
 ---     is_unsure       after --fresh, or some restores: only --delete deletes rows
 ---     is_dismissed    a command may have ended the trouble of stale rows that no sync finds
----     is_blind        the job may not know that it was restored
 ---     is_loss_unseen  the job may not have connected since its target has lost rows
 local audit = require "syncs.audit"
 local make_job = require "syncs.jobs"
@@ -77,8 +76,7 @@ function faults.back_up(s)
    world.count("backups")
 end
 
---- What a restore may leave wrong. The first edition knows of it only by the mark, which an earlier
---- restore may have made fit.
+--- What a restore may leave wrong.
 local function excuse_restore(s, backup)
    local rows = s.target:rows()
    if not backup.has_table or backup.target_number ~= s.target.number then
@@ -89,7 +87,6 @@ local function excuse_restore(s, backup)
    for key, value in pairs(backup.rows) do
       if rows[key] ~= value then s.damaged[key] = true end
    end
-   s.is_blind, s.was_restored = s.was_restored, true
 end
 
 --- A newer backup counts on final rows that the sync after this restore may delete.

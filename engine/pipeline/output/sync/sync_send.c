@@ -238,6 +238,10 @@ static int send_corrections(struct sync *s, const struct sync_comparison *c, str
 {
     struct manifest m = *s->publication->manifest;
     m.row_count = s->counts.missing + s->counts.changed;
+    /* This attempt, or one before a crash, may have deleted rows that a copy of the target has. */
+    if (m.row_count == 0 && (s->remote->mark.epoch > 0 || s->deleted > 0)) {
+        return remote_publish_mark(s->remote, &m, e);
+    }
     m.byte_count = c->rows.size;
     m.extent_count = 0;
     m.file = slice_of(c->rows.path);
