@@ -269,9 +269,9 @@ def test_the_first_edition_has_a_trouble_until_the_command_has_run(place):
     check_equal((desk.rows(), troubles(job)), ([(1, "ann")], []), "the table and the troubles")
 
 
-@pytest.mark.parametrize("edition", [FIRST, "tidemill.v2"])
-def test_a_second_restore_is_noticed_although_the_mark_fits(place, edition):
-    desk = Desk(place, table=TABLE + ", owns = true", edition=edition, program=DEBUG)
+@pytest.mark.parametrize("edition,owns", [(FIRST, ", owns = true"), ("tidemill.v2", "")])
+def test_a_second_restore_is_noticed_although_the_mark_fits(place, edition, owns):
+    desk = Desk(place, table=TABLE + owns, edition=edition, program=DEBUG)
     lose_two_batches(desk)
     desk.ask("run", "--once", "j.lua", env={"TIDEMILL_FAILPOINT": "commit_before_write:kill@1"},
              may_die=True).exits(-9, 137)
