@@ -24,7 +24,7 @@ _Static_assert(offsetof(struct mill_control, m3) == offsetof(struct mill_control
 _Static_assert(LIMIT_OPERATORS_MAX < MILL_IN_LIST, "mill_between");
 _Static_assert(sizeof(struct mill_counter) == 88, "mill_counter");
 _Static_assert(sizeof(struct mill_slot) == 16, "mill_slot");
-_Static_assert(sizeof(struct mill_event) == 56, "mill_event");
+_Static_assert(sizeof(struct mill_event) == 80, "mill_event");
 _Static_assert(sizeof(struct mill_span) == 16, "mill_span");
 _Static_assert(sizeof(struct mill_column) == 16, "mill_column");
 _Static_assert(sizeof(struct mill_summaries) == 64, "mill_summaries");

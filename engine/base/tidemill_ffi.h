@@ -225,7 +225,10 @@ struct mill_event {
     uint32_t seen_at;   /* indexes of these times' records in the chunk; UINT32_MAX: no record */
     uint32_t ahead_at;
     uint32_t ahead_count;
-    uint32_t reserved;
+    uint32_t has_note; /* the chunk has a struct watermark_note; these are of its last one */
+    double note_earned_ms;
+    double note_reach_ms;
+    double note_quiet_at_ms;
     double
         *times; /* with max_jump, instead of the largest: by record of the chunk; below 0: none */
 };

@@ -15,6 +15,8 @@ void cluster_run_events(void);
 /** The same, with a random graph of changing rows. */
 void cluster_run_changes(void);
 void cluster_run_following(void);
+/** The same, but a single job runs the graph up to a random step, and feeds the cluster. */
+void cluster_run_fed(void);
 /** For the brokers, before the first fiber. */
 void cluster_open_brokers(uint64_t seed, enum trace_level level);
 
@@ -31,7 +33,8 @@ void syncs_run(void);
 
 /** In the parent of all seeds. */
 void alone_open(void);
-char *alone_make_case(uint64_t seed);
+/** @param is_cut  the job of the history is cut in two, with a stream between the halves */
+char *alone_make_case(uint64_t seed, bool is_cut);
 /** Returns the smallest case found for which `fails` is still true. */
 char *alone_shrink_case(const char *text, bool (*fails)(const char *text));
 /** Choose the case for alone_run. @return the seed of its threads */

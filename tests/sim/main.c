@@ -37,16 +37,25 @@ static const struct kind {
     void (*run)(void);
     enum counter counters[2]; /* the first, and the one after the last */
     enum mutant mutants[2];
+    bool is_cut;
 } kinds[] = {
-    {"job", alone_run, {COUNT_rows, COUNT_backups}, {MUTANT_FRESH_IS_ENDED, MUTANT_NONE_IS_FINAL}},
+    {"job",
+     alone_run,
+     {COUNT_rows, COUNT_backups},
+     .mutants = {MUTANT_FRESH_IS_ENDED, MUTANT_NONE_IS_FINAL}},
+    {"cuts", alone_run, {COUNT_rows, COUNT_backups}, .is_cut = true},
     {"cluster",
      cluster_run_events,
      {0, COUNT_power_cuts},
-     {MUTANT_NO_GENERATION, MUTANT_FRESH_IS_ENDED}},
-    {"changes", cluster_run_changes, {0, COUNT_power_cuts}, {0, 0}},
-    {"following", cluster_run_following, {0, COUNT_power_cuts}, {0, 0}},
-    {"copies", copies_run, {0, 0}, {0, 0}},
-    {"syncs", syncs_run, {COUNT_backups, COUNTER_COUNT}, {MUTANT_NONE_IS_FINAL, MUTANT_COUNT}},
+     .mutants = {MUTANT_NO_GENERATION, MUTANT_FRESH_IS_ENDED}},
+    {"changes", cluster_run_changes, .counters = {0, COUNT_power_cuts}},
+    {"following", cluster_run_following, .counters = {0, COUNT_power_cuts}},
+    {"fed", cluster_run_fed, .counters = {0, COUNT_power_cuts}},
+    {"copies", .run = copies_run},
+    {"syncs",
+     syncs_run,
+     {COUNT_backups, COUNTER_COUNT},
+     .mutants = {MUTANT_NONE_IS_FINAL, MUTANT_COUNT}},
 };
 
 static const struct kind *kind;
@@ -119,7 +128,7 @@ static bool try_seed(uint64_t seed)
     if (!has_cases()) {
         return run_apart_from(seed);
     }
-    OWNED char *text = alone_make_case(seed);
+    OWNED char *text = alone_make_case(seed, kind->is_cut);
     return !case_fails(text);
 }
 
@@ -135,7 +144,7 @@ static bool repeats(uint64_t seed)
 
 static void leave_small_case(uint64_t seed)
 {
-    OWNED char *text = alone_make_case(seed);
+    OWNED char *text = alone_make_case(seed, kind->is_cut);
     OWNED char *small = alone_shrink_case(text, case_fails);
     OWNED char *path = text_format("%s/seed-%" PRIu64 ".lua", SIM_CASES, seed);
     FILE *file = fopen(path, "we");
@@ -277,7 +286,7 @@ int main(int argc, char **argv)
         fputs("usage: sim [-v | -vv] [-m MUTANT] KIND SEED [COUNT]\n"
               "       sim [-v] [-m MUTANT] job FILE\n"
               "       sim -M job|cluster|syncs\n"
-              "KIND: job, cluster, changes, following, copies, syncs\n",
+              "KIND: job, cuts, cluster, changes, following, fed, copies, syncs\n",
               stderr);
         return 2;
     }

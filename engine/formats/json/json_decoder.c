@@ -2,6 +2,7 @@
  * The decoder of JSON: a record is an object. Mostly each has a line of its own (NDJSON), which may
  * also be a line of an array. Other texts are cut by json_cut.h (is_stream).
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -20,6 +21,7 @@
 
 #define KEPT_BYTES_MAX   MIB
 #define LIST_NAME_MAX    100
+#define PAIRS_ADVICE     "to read the pairs of another job, give both jobs format = \"stream\""
 #define ONE_RECORD       "it is one record, without the fields that the script reads"
 #define PADDED_BYTES_MAX (LIMIT_RECORD_BYTES_MAX + LIMIT_TEXT_PADDING)
 
@@ -135,6 +137,18 @@ static bool is_fragment(struct slice row)
     return is_brace && (at == end || *at == ',');
 }
 
+/* Whether a row is the key of a pair, with what follows it in [key, value]. */
+static bool is_key_of_pair(const struct decoder *d, struct slice row)
+{
+    if (d->is_stream && (*row.data == '"' || isdigit((uint8_t)*row.data))) {
+        return true; /* an element of an array, which was cut before its comma */
+    }
+    const char *end = row.data + row.size;
+    const char *at = json_skip_indent(row.data + (*row.data == '['), end);
+    at = at == end || *at == '{' ? end : json_skip_indent(json_skip(at, end), end);
+    return at < end && *at == ',';
+}
+
 /* Replace the walk's unhelpful message for some common kinds of input that are not JSON. */
 static void explain(struct decoder *d, struct slice row)
 {
@@ -144,6 +158,10 @@ static void explain(struct decoder *d, struct slice row)
         d->reason = "HTML or XML, not JSON";
     } else if (!d->is_file && !d->is_stream && is_fragment(row)) {
         d->reason = "a part of a record; here each needs a line of its own, as jq -c . writes it";
+    } else if (is_key_of_pair(d, row)) {
+        struct json_decoder *j = of(d);
+        (void)snprintf(j->reason, sizeof j->reason, "%.56s; %s", d->reason, PAIRS_ADVICE);
+        d->reason = j->reason;
     }
 }
 

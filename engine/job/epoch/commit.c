@@ -119,6 +119,7 @@ int commit_begin(struct commit *c, const struct epoch *epoch, struct error *e)
         c->exchange->ops->begin(c->exchange, &c->of);
     }
     times_begin(&c->times, epoch, &c->of);
+    time_notes_begin(&c->time_notes, &c->times, epoch);
     silence_begin(&c->silence, &c->times, c->recorded.batch);
     return 0;
 }
@@ -149,6 +150,20 @@ static bool is_due(const struct commit *c, uint32_t output)
     return times_is_due(&c->times, c->job->graph->outputs[output].every_ms);
 }
 
+/* @return how many rows it has added */
+static uint64_t add_note(struct commit *c, const struct epoch *epoch, uint32_t output,
+                         struct mill_rows *note, struct rows_reader *reader)
+{
+    bool follows_rows = reader->row_count > 0 && c->job->graph->outputs[output].event_count > 0;
+    if (!follows_rows && !time_notes_is_due(&c->time_notes, &c->times, epoch, output)) {
+        return 0;
+    }
+    int rc = time_notes_write(&c->time_notes, &c->times, epoch, output, note);
+    check(rc == 0);
+    rows_reader_append(reader, note);
+    return 1;
+}
+
 static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t output)
 {
     struct output_epoch of = {
@@ -161,8 +176,11 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
         .misfits = &c->misfits.sink,
     };
     struct buffer *manifest = &c->manifests[output];
+    struct mill_rows note;
     OWNED_ROWS_READER reader = {0};
     commit_open_rows(c, output, &reader);
+    rows_init(&note, c->job->outputs[output]->ops->framing, NULL, MIB);
+    uint64_t note_count = add_note(c, epoch, output, &note, &reader);
     if (output == c->job->graph->dead_letters) { /* it comes after the script's outputs */
         rows_reader_append(&reader, &c->misfits.letters);
     }
@@ -174,8 +192,9 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
     if (output == c->job->graph->dead_letters) {
         c->totals.dead_bytes = reader.byte_count;
     } else if (c->job->graph->outputs[output].operator_id != 0) { /* not the engine's own */
-        c->totals.rows += reader.row_count;
+        c->totals.rows += reader.row_count - note_count;
     }
+    rows_deinit(&note);
     return rc;
 }
 
@@ -368,7 +387,8 @@ bool commit_is_needless(struct commit *c, const struct epoch *epoch)
         return all_rest && c->recorded.batch->ended_early && has_no_changes(c);
     }
     for (uint32_t i = 0; i < c->job->output_count && all_rest; i++) {
-        all_rest = output_is_idle(c->job->outputs[i], is_due(c, i), epoch->clock_ms);
+        all_rest = output_is_idle(c->job->outputs[i], is_due(c, i), epoch->clock_ms) &&
+                   !time_notes_is_due(&c->time_notes, &c->times, epoch, i);
     }
     for (uint32_t i = 0; i < c->job->graph->source_count && all_rest; i++) {
         all_rest = source_is_idle(c->job->sources[i]);
@@ -466,6 +486,7 @@ int commit_done(struct commit *c, struct error *e)
     recording_committed(&c->recording);
     job_committed(c->job, !c->is_unstored);
     times_committed(&c->times, !c->is_unstored);
+    time_notes_committed(&c->time_notes);
     silence_committed(&c->silence, !c->is_unstored);
     stored_clock_committed(&c->stored_clock, &c->clock);
     if (c->exchange != NULL) {

@@ -29,6 +29,7 @@
 #include "job/epoch/silence.h"
 #include "job/epoch/skips.h"
 #include "job/epoch/stored_clock.h"
+#include "job/epoch/time_notes.h"
 #include "job/epoch/times.h"
 #include "job/past/script.h"
 #include "job/start/job.h"
@@ -75,6 +76,7 @@ struct commit {
     /* What the batch contains besides rows. */
     struct delta delta;
     struct times times;
+    struct time_notes time_notes;
     struct silence silence;
     struct job_clock clock;
     struct stored_clock stored_clock;

@@ -56,8 +56,32 @@ static void find_partitions(struct times *t, uint32_t event, const struct range_
         }
         find_absence(t, event, s->store_id);
     }
+}
+
+static void note_more(void *context, uint64_t partition, enum watermark_progress place)
+{
+    bool *has_more = context;
+    (void)partition;
+    *has_more = *has_more || partition_has_more(place);
+}
+
+static void advance_one(struct times *t, uint32_t event, struct outages_epoch epoch)
+{
+    const struct graph_event *g = &t->job->graph->events[event];
+    struct watermark *w = &t->marks[event];
+    bool has_more = false;
+    if (g->is_told) {
+        source_each_partition(t->job->sources[g->sources[0]], note_more, &has_more);
+    } else {
+        find_partitions(t, event, &epoch.input->read);
+    }
     if (t->exchange != NULL) {
-        t->exchange->ops->add_reports(t->exchange, event, &t->marks[event]);
+        t->exchange->ops->add_reports(t->exchange, event, w);
+    }
+    if (g->is_told) {
+        watermark_advance_told(w, has_more);
+    } else {
+        watermark_advance(w, epoch.elapsed_ms);
     }
 }
 
@@ -82,7 +106,11 @@ static void take_seen(struct times *t, const struct chunk_times *chunk)
     const struct host_seen *s = chunk->seen;
     const struct host_time *times = s->count > 0 ? &chunk->of->each[s->first] : &s->largest;
     uint16_t source = t->job->sources[s->source]->store_id;
-    if (s->partition == FEEDING_PARTITION) {
+    if (s->is_note) {
+        watermark_tell(&t->marks[s->event], source, s->partition, s->note);
+        return;
+    }
+    if (s->partition == FEEDING_PARTITION || t->marks[s->event].options.is_told) {
         watermark_saw_aside(&t->marks[s->event], s->largest.ms, source);
         return;
     }
@@ -123,12 +151,13 @@ static void move_to(struct watermark *w, const struct times_given *given)
 
 /* The event time of a stage that its quiet ones follow: the slowest of those that are not quiet.
  * If all are quiet, it is the furthest. */
-static const struct watermark *find_leader(const struct times *t, const struct graph_stage *s)
+static const struct watermark *find_leader(const struct times *t, const uint32_t *events,
+                                           uint32_t count)
 {
     const struct watermark *slowest = NULL;
-    const struct watermark *furthest = &t->marks[s->events[0]];
-    for (uint32_t i = 0; i < s->event_count; i++) {
-        const struct watermark *w = &t->marks[s->events[i]];
+    const struct watermark *furthest = &t->marks[events[0]];
+    for (uint32_t i = 0; i < count; i++) {
+        const struct watermark *w = &t->marks[events[i]];
         if (!w->is_quiet && (slowest == NULL || watermark_reach(w) < watermark_reach(slowest))) {
             slowest = w;
         }
@@ -137,22 +166,30 @@ static const struct watermark *find_leader(const struct times *t, const struct g
     return slowest != NULL ? slowest : furthest;
 }
 
+static void keep_together(struct times *t, const uint32_t *events, uint32_t count)
+{
+    if (count < 2) {
+        return;
+    }
+    const struct watermark *leader = find_leader(t, events, count);
+    int64_t reach_ms = watermark_reach(leader);
+    for (uint32_t i = 0; i < count && reach_ms != WATERMARK_NONE; i++) {
+        struct watermark *w = &t->marks[events[i]];
+        if (w->is_quiet) {
+            watermark_keep_up(w, reach_ms, leader->options.max_delay_ms);
+        }
+    }
+}
+
 /* A quiet stream holds no other stream back, as a quiet partition holds no other partition. */
 static void pass_quiet_streams(struct times *t)
 {
     const struct graph *g = t->job->graph;
     for (const struct graph_stage *s = g->stages; s < g->stages + g->stage_count; s++) {
-        if (s->event_count < 2 || s->ignores_clock) {
-            continue;
-        }
-        const struct watermark *leader = find_leader(t, s);
-        int64_t reach_ms = watermark_reach(leader);
-        for (uint32_t i = 0; i < s->event_count && reach_ms != WATERMARK_NONE; i++) {
-            struct watermark *w = &t->marks[s->events[i]];
-            if (w->is_quiet) {
-                watermark_keep_up(w, reach_ms, leader->options.max_delay_ms);
-            }
-        }
+        keep_together(t, s->events, s->ignores_clock ? 0 : s->event_count);
+    }
+    for (const struct graph_output *o = g->outputs; o < g->outputs + g->output_count; o++) {
+        keep_together(t, o->events, o->event_count);
     }
 }
 
@@ -167,8 +204,7 @@ void times_advance(struct times *t, const struct pool *pool, struct outages_epoc
     lags_advance(&t->lags, t->job, epoch);
     take_all_seen(t, pool);
     for (uint32_t i = 0; i < t->count; i++) {
-        find_partitions(t, i, &epoch.input->read);
-        watermark_advance(&t->marks[i], epoch.elapsed_ms);
+        advance_one(t, i, epoch);
         if (t->given[i].is_given) {
             move_to(&t->marks[i], &t->given[i]);
         }

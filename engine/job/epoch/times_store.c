@@ -92,9 +92,9 @@ int times_open(struct times *t, const struct job *job, struct error *e)
     rc = rc == 0 ? lags_load(&t->lags, job, e) : rc;
     for (uint32_t i = 0; i < g->event_count && rc == 0; i++) {
         const struct graph_event *event = &g->events[i];
-        struct watermark_options options = {event->max_delay_ms, event->idle_ms,
-                                            job_is_bounded(job), event->max_jump_ms,
-                                            job->options.keep_open};
+        struct watermark_options options = {event->max_delay_ms,    event->idle_ms,
+                                            job_is_bounded(job),    event->max_jump_ms,
+                                            job->options.keep_open, event->is_told};
         t->marks[i] = watermark_with(options);
         t->numbers[i] = identity_find(&job->identities, IDENTITY_EVENT, i)->number;
         t->count++;

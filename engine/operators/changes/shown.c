@@ -8,6 +8,9 @@
  *
  *     the hash of what is shown u64, the name of its row as a string, the set (row_set.h)
  *
+ * With `shows_all`, the target tells the rows of a key apart by their ids. Then all times in names
+ * are equal, and each change is given as it is.
+ *
  * A target may hold keys equal that differ here: 7 and the decimal 7, or "Ann" and "ann" in a
  * citext. So an output gets the deletions of an epoch before its other rows, whatever their shards.
  */
@@ -22,6 +25,7 @@
 #define DELETIONS_BYTES_MAX ((size_t)(256 * KIB))
 
 static const struct slice rows_tag = {"\1", 1};
+static const struct slice no_name = {"\0\0\0\0\0\0\0\0", TIME_BYTES};
 
 struct added {
     struct row row;
@@ -34,6 +38,8 @@ struct shown {
     bool warns;         /* if a key has several rows */
     bool keeps_history; /* a withdrawal leaves the target as it is (job/start/meanings.h) */
     bool deletes_first;
+    bool shows_time; /* a row that has only another time is given again */
+    bool shows_all;
     struct buffer deletions; /* to give: key as a string, end of the window u64, row as a string */
     struct row_writer writer;
     struct buffer set;
@@ -59,7 +65,7 @@ static int take_change(struct shown *s, const struct row_change *c, struct error
     if (c->suffix.size < TIME_BYTES) {
         return row_set_damaged(e);
     }
-    if (c->new.data != NULL && !(s->is_producer && s->count > 0)) {
+    if (c->new.data != NULL && !s->shows_all && !(s->is_producer && s->count > 0)) {
         s->added = memory_room(s->added, s->count, &s->capacity, sizeof *s->added);
         s->added[s->count++] =
             (struct added){{row_copy(&s->arena, c->suffix), row_copy(&s->arena, c->new)},
@@ -74,6 +80,32 @@ static int take_change(struct shown *s, const struct row_change *c, struct error
                         : row_writer_change(&s->writer, c->suffix, -1, (struct slice){NULL, 0}, e);
 }
 
+static int give_with_id(struct group *g, struct row row, uint32_t left, struct error *e)
+{
+    struct change_version v;
+    if (row.name.size < TIME_BYTES || !change_read_version(row.value, &v)) {
+        return row_set_damaged(e);
+    }
+    struct mill_cell cell = cell_of_msgpack(v.value);
+    struct group_row given = {.key = v.key,
+                              .id = slice_after(row.name, TIME_BYTES),
+                              .window = v.window,
+                              .time_ms = v.time_ms,
+                              .cells = &cell,
+                              .cell_count = 1,
+                              .left = left,
+                              .is_filled = v.is_filled};
+    return group_give(g, &given, e);
+}
+
+static int give_change(struct group *g, const struct row_change *c, struct error *e)
+{
+    if (c->new.data != NULL) {
+        return give_with_id(g, (struct row){c->suffix, c->new}, 0, e);
+    }
+    return c->delta < 0 ? give_with_id(g, (struct row){c->suffix, c->old}, IS_GONE, e) : 0;
+}
+
 static int take_changes(struct shown *s, struct group *g, struct slice set, struct error *e)
 {
     struct row_place place = row_place_tagged(g->place, rows_tag);
@@ -81,13 +113,14 @@ static int take_changes(struct shown *s, struct group *g, struct slice set, stru
     int rc = row_writer_open(&s->writer, &place, set, (struct row_wants){.count = 2}, e);
     for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
         rc = take_change(s, g->changes.at, e);
+        rc = rc == 0 && s->shows_all ? give_change(g, g->changes.at, e) : rc;
     }
     return row_writer_close(&s->writer, rc, &s->set, e);
 }
 
 static uint64_t hash_of(const struct shown *s, const struct change_version *v)
 {
-    uint64_t time_ms = s->is_producer || s->tells_time ? v->time_ms : 0;
+    uint64_t time_ms = s->is_producer || s->tells_time || s->shows_time ? v->time_ms : 0;
     uint64_t seed = v->window.end_ms * 31 + v->window.start_ms * 7 + time_ms * 3 + v->is_filled;
     seed = hash_bytes_seeded(v->key.data, v->key.size, seed);
     return hash_bytes_seeded(v->value.data, v->value.size, seed);
@@ -233,6 +266,18 @@ static bool warn_of_rivals(const struct group *g, struct row_head head)
     return true;
 }
 
+static int give_set(struct group *g, struct slice set, struct error *e)
+{
+    struct row_place place = row_place_tagged(g->place, rows_tag);
+    struct row_cursor cursor;
+    int rc = row_cursor_open(&cursor, &place, set, (struct slice){"", 0}, e);
+    while (rc == 0 && (rc = row_cursor_next(&cursor, e)) == 1) {
+        rc = give_with_id(g, cursor.row, 0, e);
+    }
+    row_cursor_close(&cursor);
+    return rc;
+}
+
 static int run_group(void *context, struct group *g, struct error *e)
 {
     struct shown *s = context;
@@ -250,7 +295,12 @@ static int run_group(void *context, struct group *g, struct error *e)
     struct row_head head;
     int rc = take_changes(s, g, set, e);
     (void)row_head_read(buffer_slice(&s->set), &head);
-    rc = rc == 0 ? show_rows(s, g, head, e) : rc;
+    if (s->shows_all) {
+        s->name = no_name;
+        rc = rc == 0 && g->c->gives_all && g->row_count == 0 ? give_set(g, set, e) : rc;
+    } else if (rc == 0) {
+        rc = show_rows(s, g, head, e);
+    }
     if (rc != 0 || s->set.size == 0) {
         return rc;
     }
@@ -260,7 +310,7 @@ static int run_group(void *context, struct group *g, struct error *e)
     (void)!bytes_add_u64(&g->next, s->hash);
     (void)!bytes_add_string(&g->next, s->name.data, s->name.size);
     (void)!buffer_append(&g->next, s->set.data, s->set.size);
-    if (!g->c->gives_all || g->row_count > 0) {
+    if (!g->c->gives_all || g->row_count > 0 || s->shows_all) {
         return 0;
     }
     bool is_added = s->count > 0 && s->name.data == s->added[0].row.name.data;
@@ -278,6 +328,8 @@ static int run(struct stage_chunk *c, struct error *e)
         .warns = settings_flag(settings, "warns"),
         .keeps_history = settings_flag(settings, "keeps_history"),
         .deletes_first = settings_flag(settings, "deletes_first"),
+        .shows_time = settings_flag(settings, "shows_time"),
+        .shows_all = settings_flag(settings, "shows_all"),
         .deletions.max = SIZE_MAX / 2,
         .set.max = SIZE_MAX / 2,
     };

@@ -49,6 +49,7 @@ struct kafka_producer {
     struct kafka_refusal refusal;
     struct arena arena;
     rd_kafka_topic_t *produce_batch_topic;
+    bool is_batch_by_key;
     struct produce_batch produce_batch;
 };
 
@@ -409,10 +410,15 @@ static void *opaque_of(const struct kafka_message *m)
     return (void *)(uintptr_t)m->number; /* NOLINT(performance-no-int-to-ptr): never dereferenced */
 }
 
+static int32_t partition_of(const struct kafka_message *m)
+{
+    return m->partition == KAFKA_PARTITION_FIRST ? 0 : m->partition;
+}
+
 static rd_kafka_resp_err_t enqueue(struct kafka_producer *p, const struct kafka_message *m)
 {
     return kafka.producev(p->handle, RD_KAFKA_VTYPE_RKT, m->topic, RD_KAFKA_VTYPE_PARTITION,
-                          m->partition, RD_KAFKA_VTYPE_MSGFLAGS, RD_KAFKA_MSG_F_COPY,
+                          partition_of(m), RD_KAFKA_VTYPE_MSGFLAGS, RD_KAFKA_MSG_F_COPY,
                           RD_KAFKA_VTYPE_KEY, m->key.data, m->key.size, RD_KAFKA_VTYPE_VALUE,
                           m->value.data, m->value.size, RD_KAFKA_VTYPE_HEADERS, m->headers,
                           RD_KAFKA_VTYPE_TIMESTAMP, m->time_ms, RD_KAFKA_VTYPE_OPAQUE, opaque_of(m),
@@ -451,7 +457,8 @@ static int send_run(struct kafka_producer *p, rd_kafka_message_t *run, int count
 static int send_produce_batch(struct kafka_producer *p, struct error *e)
 {
     struct produce_batch *t = &p->produce_batch;
-    produce_batch_sort(t, t->count == 0 ? 0 : produce_batch_partitions(p->produce_batch_topic));
+    bool needs_sort = t->count > 0 && p->is_batch_by_key;
+    produce_batch_sort(t, needs_sort ? produce_batch_partitions(p->produce_batch_topic) : 0);
     int rc = 0;
     for (int at = 0, count = 0; at < t->count && rc == 0; at += count) {
         count = produce_batch_run(t, at);
@@ -463,15 +470,20 @@ static int send_produce_batch(struct kafka_producer *p, struct error *e)
 
 int kafka_producer_send(struct kafka_producer *p, const struct kafka_message *m, struct error *e)
 {
+    bool is_by_key = m->partition == RD_KAFKA_PARTITION_UA;
     bool fits_produce_batch = m->headers == NULL && m->time_ms == 0 &&
-                              m->partition == RD_KAFKA_PARTITION_UA &&
+                              (is_by_key || m->partition == KAFKA_PARTITION_FIRST) &&
                               m->key.size + m->value.size <= PRODUCE_BATCH_MESSAGE_BYTES;
-    bool has_room = p->produce_batch_topic == m->topic && produce_batch_has_room(&p->produce_batch);
+    bool has_room = p->produce_batch_topic == m->topic && p->is_batch_by_key == is_by_key &&
+                    produce_batch_has_room(&p->produce_batch);
     int rc = fits_produce_batch && has_room ? 0 : send_produce_batch(p, e);
     if (rc == 0 && fits_produce_batch) {
         p->produce_batch_topic = m->topic;
+        p->is_batch_by_key = is_by_key;
         produce_batch_add(&p->produce_batch, m->key, m->value);
-        p->produce_batch.messages[p->produce_batch.count - 1]._private = opaque_of(m);
+        rd_kafka_message_t *added = &p->produce_batch.messages[p->produce_batch.count - 1];
+        added->_private = opaque_of(m);
+        added->partition = partition_of(m);
         return 0;
     }
     rc = rc == 0 ? send_alone(p, m, e) : rc;

@@ -36,6 +36,9 @@ struct kafka_producer_spec {
     bool is_patient; /**< wait longer for answers, since a quota delays them */
 };
 
+/** Partition 0, for many small messages: they reach the library together, as those by key do. */
+#define KAFKA_PARTITION_FIRST (-2)
+
 struct kafka_message {
     rd_kafka_topic_t *topic;
     int32_t partition;           /**< RD_KAFKA_PARTITION_UA: by key, as the Java client does it */

@@ -244,6 +244,7 @@ struct graph_event {
     int64_t max_jump_ms; /**< 0: no limit */
     uint32_t *sources;   /**< indexes of the sources whose partitions it sees */
     uint32_t source_count;
+    bool is_told; /**< its watermark comes from notes in its input (flow/watermark.h) */
 };
 
 /** The way from a producer of changing rows to a stage that reads them: stage/changes/ledger.h. */
@@ -307,6 +308,9 @@ struct graph_output {
     bool any_order;           /**< outputs with the same target may change places */
     int64_t every_ms;         /**< as graph_stage.every_ms */
     struct settings settings; /**< options of this kind of output */
+    uint32_t *events; /**< the event times that it tells its reader of (epoch/time_notes.h) */
+    uint32_t event_count;
+    int64_t behind_ms; /**< as graph_stage.behind_ms */
     /** Which of its rows can still change (output/sync/sync_notes.h); empty: it gets events. */
     struct settings current;
     bool is_left_out;     /**< a rebuild gives it no rows... */

@@ -23,6 +23,9 @@
  * A time is not *believed* if it is far ahead of the other times (flow/jump.h). Nor is a time well
  * ahead of the machine's clock, unless the whole feed is ahead. Other times are *punctual*.
  *
+ * A *told* watermark has none of these rules. Another job has applied them, and its notes in the
+ * input say how far time has come (watermark_tell).
+ *
  * In each epoch, the caller reports what was read (watermark_saw, watermark_read) and the state of
  * each partition (watermark_found). Then it calls watermark_advance once. Until
  * watermark_committed, watermark_abandon undoes all of this.
@@ -30,6 +33,7 @@
  *     watermark.c           the partitions, and the times that an epoch reads from them
  *     watermark_feed.c      decides whether the whole feed is ahead of the machine's clock
  *     watermark_advance.c   decides which partitions count, and moves the watermark
+ *     watermark_told.c      the same for a told watermark
  *     watermark_store.c     the stored form
  *
  * docs/internals/windows.md has the reasons. Pure. Owner: the coordinator.
@@ -59,6 +63,7 @@ struct watermark_options {
     bool once;
     int64_t max_jump_ms; /**< 0: jumps are not limited */
     bool keep_open;      /**< with once: the next run goes on with the same input */
+    bool is_told;
 };
 
 /** The past stores these numbers. */
@@ -95,6 +100,13 @@ static inline void watermark_keep_later(struct watermark_record *kept,
 {
     *kept = other.time_ms > kept->time_ms ? other : *kept;
 }
+
+/** How far time has come in a job that writes a stream. WATERMARK_NONE: it has no such time. */
+struct watermark_note {
+    int64_t earned_ms;
+    int64_t reach_ms;
+    int64_t quiet_at_ms; /**< by its machine's clock: its input was quiet then */
+};
 
 /** The times that were read from a partition. A time that is not known yet is WATERMARK_NONE. */
 struct watermark_times {
@@ -246,6 +258,12 @@ void watermark_found(struct watermark *w, uint16_t source, uint64_t partition,
 void watermark_found_files(struct watermark *w, uint16_t source, bool is_sorted);
 /** Report what a source's outage means, after all its times and partitions. */
 void watermark_found_absence(struct watermark *w, uint16_t source, enum absence_effect effect);
+/** Report a note to a told watermark, in the order of the input. The partition that has the latest
+ *  note is the only one: its seen_ms is the earned time, and its ahead_ms the reach. */
+void watermark_tell(struct watermark *w, uint16_t source, uint64_t partition,
+                    struct watermark_note note);
+/** watermark_advance for a told watermark. @param has_more  its source has unread input */
+void watermark_advance_told(struct watermark *w, bool has_more);
 /** In a cluster: take the report of another instance's shard, which counts as a partition.
  *  @param seen_ms  its watermark_of_shard. @param believed_ms  its basis.believed */
 void watermark_hear(struct watermark *w, uint32_t shard, int64_t seen_ms, int64_t believed_ms);

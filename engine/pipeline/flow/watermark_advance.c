@@ -227,6 +227,9 @@ void watermark_keep_up(struct watermark *w, int64_t reach_ms, int64_t max_delay_
     reach_ms -= max_i64(0, w->options.max_delay_ms - max_delay_ms);
     w->next.clock_ms = max_i64(w->next.clock_ms, reach_ms);
     w->next.runs_alone = true;
+    if (w->options.is_told) { /* for the other instances: watermark_advance_told */
+        w->next.believed.time_ms = max_i64(w->next.believed.time_ms, reach_ms);
+    }
 }
 
 void watermark_stay(struct watermark *w)
@@ -245,7 +248,12 @@ int64_t watermark_of_shard(const struct watermark *w, uint32_t shard)
     int64_t found = w->absent.time_ms;
     for (uint32_t i = 0; i < w->count; i++) {
         const struct watermark_partition *p = &w->partitions[i];
-        if (shards_have(p->shards, shard) && counts(w, p)) {
+        if (!shards_have(p->shards, shard)) {
+            continue;
+        }
+        if (w->options.is_told) {
+            found = p->was_found ? p->next.seen_ms : found;
+        } else if (counts(w, p)) {
             found = min_i64(found, time_of(w, p).time_ms);
         }
     }

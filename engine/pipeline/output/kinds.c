@@ -116,11 +116,25 @@ int output_open(const struct output_env *env, const struct graph_output *graph, 
     return rc;
 }
 
+static const struct row_view_ops *find_view(const struct graph_output *output,
+                                            const struct output_ops *ops)
+{
+    const char *envelope = settings_text(&output->settings, "envelope");
+    for (const struct row_view_ops *const *view = row_view_kinds; *view != NULL; view++) {
+        if (ops->framing == ROWS_LINES && envelope != NULL &&
+            strcmp((*view)->envelope, envelope) == 0) {
+            return *view;
+        }
+    }
+    return ops->view;
+}
+
 struct row_view *row_view_create(const struct graph_output *output)
 {
     const struct output_ops *ops = output_ops_of(output);
-    struct row_view *v = memory_zero(1, ops->view->size);
-    *v = (struct row_view){.ops = ops->view, .framing = ops->framing};
+    const struct row_view_ops *view = find_view(output, ops);
+    struct row_view *v = memory_zero(1, view->size);
+    *v = (struct row_view){.ops = view, .framing = ops->framing};
     row_view_open(v, output);
     return v;
 }

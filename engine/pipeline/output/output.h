@@ -151,6 +151,8 @@ struct output_ops {
     /** As output_prepare. */
     int (*prepare)(struct output *o, const struct output_epoch *epoch, struct rows_reader *rows,
                    struct buffer *manifest, struct error *e);
+    /** Append the row that has a note (epoch/time_notes.h). NULL: the note itself is the row. */
+    void (*wrap_note)(struct slice note, struct buffer *row);
     /** In a cluster, in place of `prepare`: add the rows to the epoch's transaction. */
     int (*send)(struct output *o, uint64_t epoch, struct rows_reader *rows,
                 struct kafka_producer *producer, struct error *e);

@@ -38,7 +38,8 @@ struct row_view;
 
 /** A function is NULL if the kind does not need it. */
 struct row_view_ops {
-    size_t size; /**< of its struct, whose first member is a struct row_view */
+    const char *envelope; /**< of a view in row_view_kinds: the outputs' setting of this name */
+    size_t size;          /**< of its struct, whose first member is a struct row_view */
     enum row_effect effect;
     /** May change the view's `effect` and `merges`, and add to its `meaning`. */
     void (*open)(struct row_view *v);
@@ -155,6 +156,9 @@ bool row_view_pair_deletes(struct row_view *v, struct slice row);
 void row_view_pair_deletion(struct row_view *v, struct slice row, struct buffer *into);
 /** Set up a view whose `ops` and `framing` are set. */
 void row_view_open(struct row_view *v, const struct graph_output *output);
+
+/** The views of formats with an envelope, for rows that are lines. Ends with NULL: base/kinds.h. */
+extern const struct row_view_ops *const row_view_kinds[];
 
 /* Views that several kinds of outputs may have. */
 extern const struct row_view_ops row_view_of_chart;

@@ -14,7 +14,7 @@ void block_times_begin(struct host *h, uint64_t order)
         struct mill_event *event = &t->events[i];
         event->seen_ms = event->ahead_ms = -1;
         event->seen_at = event->ahead_at = NO_RECORD;
-        event->ahead_count = 0;
+        event->ahead_count = event->has_note = 0;
         event->punctual_ms =
             (double)watermark_punctual_until(h->epoch.latest_ms, h->graph->options.batch_ms);
         if (h->graph->events[i].max_jump_ms > 0 && event->times == NULL) {
@@ -72,6 +72,22 @@ static void take_each_time(struct host *h, uint32_t event, uint32_t count)
     }
 }
 
+static int64_t noted_time(double ms)
+{
+    return ms < 0 ? WATERMARK_NONE : (int64_t)ms;
+}
+
+static void take_note(struct host *h, uint32_t index)
+{
+    struct mill_event *event = &h->times.events[index];
+    struct host_seen *seen = add_seen(h, index, (struct host_time){.ms = WATERMARK_NONE});
+    seen->is_note = true;
+    seen->note =
+        (struct watermark_note){noted_time(event->note_earned_ms), noted_time(event->note_reach_ms),
+                                noted_time(event->note_quiet_at_ms)};
+    event->has_note = false;
+}
+
 void block_times_take(struct host *h, uint32_t count)
 {
     for (uint32_t i = 0; i < h->graph->event_count; i++) {
@@ -84,6 +100,9 @@ void block_times_take(struct host *h, uint32_t count)
         }
         if (event->seen_at != NO_RECORD) {
             (void)add_seen(h, i, time_at(h, event->seen_at, event->seen_ms));
+        }
+        if (event->has_note) {
+            take_note(h, i);
         }
         event->ahead_ms = -1;
         event->seen_at = event->ahead_at = NO_RECORD;

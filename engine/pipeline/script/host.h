@@ -167,6 +167,8 @@ struct host_seen {
     uint32_t ahead_count; /**< records that are well ahead of the clock */
     uint32_t first;       /**< with max_jump: index in host_times.each */
     uint32_t count;
+    bool is_note; /**< in place of times, it has a note for a told watermark */
+    struct watermark_note note;
 };
 
 struct host_times {

@@ -63,6 +63,15 @@ static int refuse_view(lua_State *L)
     return luaL_error(L, "%s", h->failure.fatal.message);
 }
 
+/* stop(why): no record of the running operator's input can be read. The job ends. */
+static int stop(lua_State *L)
+{
+    struct host *h = lua_touserdata(L, lua_upvalueindex(1));
+    error_set(&h->failure.fatal, MILL_EFAILED, "%s: %s", h->graph->operators[h->control.op].label,
+              luaL_checkstring(L, 1));
+    return luaL_error(L, "%s", h->failure.fatal.message);
+}
+
 static void set_function(lua_State *L, const char *field, lua_CFunction f, struct host *h)
 {
     lua_pushlightuserdata(L, h);
@@ -184,6 +193,7 @@ static void push_host(lua_State *L, struct host *h)
     set_pointers(L, "rows", h->rows, sizeof *h->rows, g->output_count);
     set_pointers(L, "tees", h->tees, sizeof *h->tees, g->tee_count);
     set_function(L, "refuse_view", refuse_view, h);
+    set_function(L, "stop", stop, h);
     if (host_observer != NULL) {
         host_observer->link(L, h);
     }

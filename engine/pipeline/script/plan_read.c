@@ -367,6 +367,7 @@ static void read_event(lua_State *L, struct arena *arena, void *element)
     ev->max_outage_ms = (int64_t)get_number(L, "max_outage");
     ev->max_ahead_ms = (int64_t)get_number(L, "max_ahead");
     ev->max_jump_ms = values_flag(L, -1, "max_jump") ? (int64_t)get_number(L, "max_jump") : 0;
+    ev->is_told = values_flag(L, -1, "is_told");
     ev->sources = read_indexes(L, "sources", arena, &ev->source_count);
 }
 
@@ -514,6 +515,8 @@ static void read_output(lua_State *L, struct arena *arena, void *element)
     o->any_order = values_flag(L, -1, "any_order");
     o->has_current_rows = values_flag(L, -1, "has_current_rows");
     o->every_ms = (int64_t)get_number(L, "every");
+    o->events = read_indexes(L, "events", arena, &o->event_count);
+    o->behind_ms = (int64_t)get_number(L, "behind");
     o->settings = plan_read_settings(L, arena);
     lua_getfield(L, -1, "current");
     o->current = lua_istable(L, -1) ? plan_read_settings(L, arena) : (struct settings){NULL, 0};

@@ -246,7 +246,7 @@ end
 ---@param record table
 ---@return string? nil if the format cannot write it
 function M.encode_input(given, record)
-   local encode = (given.format_object or CODE[given.format]).encode_input
+   local encode = (given.format_object or CODE[given.sent_as or given.format]).encode_input
    return encode and M.frame_input(given, encode(given, record))
 end
 

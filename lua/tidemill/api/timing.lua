@@ -121,6 +121,17 @@ function M.behind_of(node)
    return most + (node.merges_windows and 1 or 0)
 end
 
+--- Whether another job moves a node's event time. Then the results of one window, which that job
+--- has closed, may come in several batches.
+---@param node table
+---@return boolean
+function M.is_told(node)
+   for _, event in ipairs(node.event or {}) do
+      if event.is_told then return true end
+   end
+   return false
+end
+
 --- Whether the same window closes in the same batch for two nodes.
 ---@param a table
 ---@param b table
@@ -129,14 +140,14 @@ function M.close_together(a, b)
    local events = inputs.unite_events { a, b }
    return events ~= nil and #events == #a.event and #events == #b.event
       and M.behind_of(a) + (a.holds or 0) == M.behind_of(b) + (b.holds or 0)
-      and not rawget(a.job, "cluster")
+      and not rawget(a.job, "cluster") and not M.is_told(a)
 end
 
 --- Whether all results of a window come in one batch, also after a union.
 ---@param node table
 ---@return boolean
 function M.comes_at_once(node)
-   if node.stage then return true end
+   if node.stage or node.is_told then return not node.is_told end
    local before = node.inputs or { node.input }
    for i, input in ipairs(before) do
       if i > 1 and not M.close_together(before[1], input) then return false end

@@ -72,7 +72,7 @@ local function find(node, has_key)
          found = found and unite(found, own) or own
       end
    end
-   return found or { id = node.id }
+   return found or { id = node.id, problem = node.zone_problem }
 end
 
 --- The zone of the windows of a node's rows.

@@ -86,7 +86,7 @@ function M.plan(plan)
    for _, stage in ipairs(plan.stages) do
       for _, event in ipairs(has_days(stage.node.window) and stage.node.event or {}) do
          if not windows_of[event] then events[#events + 1], windows_of[event] = event, {} end
-         table.insert(windows_of[event], stage.node)
+         if not event.is_told then table.insert(windows_of[event], stage.node) end
       end
    end
    for _, event in ipairs(events) do describe(plan, event, windows_of[event]) end

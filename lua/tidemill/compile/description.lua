@@ -60,7 +60,7 @@ local function describe_events(plan)
       list[i] = {
          operator = event.operator, max_delay = given.max_delay, idle = given.idle,
          max_ahead = given.max_ahead, max_jump = given.max_jump, max_outage = given.max_outage,
-         sources = graph.sources_of(plan.source_of, event.node),
+         sources = graph.sources_of(plan.source_of, event.node), is_told = event.node.is_told,
       }
    end
    return list
@@ -216,8 +216,11 @@ end
 local function describe_outputs(plan)
    local list = {}
    for i, output in ipairs(plan.outputs) do
-      local node = output.node
+      local node, events = output.node, {}
+      local timed = node.tells_of or {}
+      for k, event in ipairs(timed.event or timed.row_time or {}) do events[k] = plan.event_of[event] end
       list[i] = {
+         events = events, behind = timing.behind_of { event = events[1], input = node.tells_of },
          kind = node.runs_as or node.kind, label = graph.label(node), operator = node.id,
          format = node.format, target = node.target, detail = node.detail or node.format,
          keyed = node.input.keyed or false, any_order = node.any_order or false,

@@ -140,6 +140,7 @@ function Planner:end_in_tee(segment, node, readers)
    self:segments_from({
       kind = "tee", from = tee, keyed = node.keyed or false, windowed = node.windowed,
       timed = node.event ~= nil or node.carries_time == true, views_of = views_of,
+      source = segment.input.source,
    }, node, readers)
 end
 
@@ -252,7 +253,7 @@ local function add_operator(plan, node, needed)
    elseif node.source then
       table.insert(plan.sources, { node = node, operator = id })
       plan.source_of[node] = #plan.sources
-   elseif operator and operator.gives_time then
+   elseif operator and operator.gives_time and node.event then
       table.insert(plan.events, { node = node, operator = id })
       plan.event_of[node] = #plan.events
    end
@@ -311,7 +312,8 @@ function M.make(job)
    local planner = setmetatable({ plan = plan, readers = readers }, Planner)
    for i, source in ipairs(plan.sources) do
       local input = { kind = input_kind(source), from = i, keyed = source.node.keyed or false,
-         messages = source.node.messages, is_joined = joining.joins(source.node.options) }
+         messages = source.node.messages, is_joined = joining.joins(source.node.options),
+         source = source.node }
       planner:segments_from(input, source.node, readers[source.node])
    end
    for _, stage in ipairs(plan.stages) do planner:stage_segments(stage.node) end

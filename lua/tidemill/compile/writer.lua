@@ -67,8 +67,10 @@ local function takes(f, n)
 end
 
 --- An expression: whether the option fill has made the row in hand. Its group says so, by
---- GROUP_FILLED (engine/pipeline/stage/stage.h).
+--- GROUP_FILLED (engine/pipeline/stage/stage.h); or its source, with `write_filled`.
 function Writer:is_filled()
+   local source = self.segment.input.source
+   if source then return source.write_filled and source.write_filled(self) or "false" end
    self:upvalue("inp", { kind = "input" })
    return ("inp.groups[%s].changed == 65536"):format(self.origin)
 end

@@ -1,11 +1,15 @@
 --- The input of a random graph of changing rows, and the table that SQLite says it must give.
---- changes_model.c calls it with a seed, the number of partitions, this folder, and whether the
---- graph follows the clock and a side table.
-local seed, partition_count, folder, follows = ...
+--- changes_model.c calls it with a seed, the number of partitions, this folder, and a kind:
+--- "plain"; "following", whose graph follows the clock and a side table; or "fed".
+local seed, partition_count, folder, kind = ...
+local follows = kind == "following"
 
 local sqlite = dofile(folder .. "/../sqlite.lua")
 
 local BEGIN_MS, STEP_MS = 1700000000000, 100
+
+local FEEDER = "local given = { is_feeder = true, batch_ms = %d, workers = 1, batch_kib = 1024, "
+   .. "name = 1, was = 0 }"
 
 local random = math.random
 
@@ -67,13 +71,35 @@ function M.choose_clock()
    return clock_s
 end
 
+--- Let a single job run the first steps of the graph. Each of their streams that a later step reads
+--- goes through a topic. That job is never reloaded, so the functions keep their first form.
+local function cut_graph()
+   local starts = {}
+   for at in ("\n" .. graph.lua):gmatch("\n()[lw]") do starts[#starts + 1] = at - 1 end
+   local at = starts[random(2, #starts)]
+   local head, tail, links = graph.lua:sub(1, at - 1), graph.lua:sub(at), {}
+   for name in head:gmatch("local (s%d+)") do
+      if tail:find(name .. "%f[%D]") then
+         links[#links + 1] = ("%s = link(%q, %s)\n"):format(name, name, name)
+      end
+   end
+   graph.lua = ("form = 1\n%s%sif is_feeder then return end\n%s"):format(head, table.concat(links), tail)
+   graph.sql = graph.sql:gsub(":form", 1)
+end
+
 ---@return string
 function M.script()
+   if kind == "fed" then cut_graph() end
    local file = assert(io.open(folder .. "/changes_job.lua"))
    local text = file:read("*a")
    file:close()
-   return ("%s(%s, function(form, latest, debezium, totals, write)\n%s\nend)\n")
-      :format(text:gsub("\n$", ""), graph.is_timed, graph.lua)
+   text = ("%s(%s, %s, function(form, latest, debezium, totals, write, link, is_feeder)\n%s\nend)\n")
+      :format(text:gsub("\n$", ""), graph.is_timed, kind == "fed", graph.lua)
+   if kind ~= "fed" then return text end
+   file = assert(io.open("w/job.lua", "w"))
+   assert(file:write((text:gsub("local given = {}", FEEDER:format(random(2, 10) * 100)))))
+   assert(file:close())
+   return text
 end
 
 ---@return string

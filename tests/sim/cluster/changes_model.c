@@ -8,6 +8,7 @@
 #include <lualib.h>
 
 #include "base/memory.h"
+#include "base/text.h"
 #include "fake_kafka.h"
 #include "model.h"
 #include "system/fibers.h"
@@ -56,7 +57,7 @@ static void tick(uint32_t step)
     }
 }
 
-static char *open_graph(bool follows)
+static char *open_graph(const char *kind)
 {
     partition_count = 1 + random_below(PARTITIONS_MAX);
     fake_kafka_create_topic("in", (int32_t)partition_count, false);
@@ -71,23 +72,24 @@ static char *open_graph(bool follows)
     lua_pushnumber(L, random_below(UINT32_MAX));
     lua_pushnumber(L, partition_count);
     lua_pushstring(L, SIM_FOLDER "/cluster");
-    lua_pushboolean(L, follows);
+    lua_pushstring(L, kind);
     check_call(lua_pcall(L, 4, 1, 0));
+    char *text = memory_text(call("script", 0));
     trace("the graph:\n%s", call("describe", 0));
     tick(0); /* an empty partition holds no watermark back */
-    return memory_text(call("script", 0));
+    return text;
 }
 
 static char *open_model(const struct script *first)
 {
     (void)first;
-    return open_graph(false);
+    return open_graph("plain");
 }
 
 static char *open_following(const struct script *first)
 {
     (void)first;
-    return open_graph(true);
+    return open_graph("following");
 }
 
 static int64_t choose_clock(void)
@@ -137,4 +139,45 @@ const struct model changes_model = {
 
 const struct model following_model = {
     open_following, feed, end_input, count_events, read_rows, find_missing, true, choose_clock,
+};
+
+/* --- a single job feeds the cluster --- */
+
+#define STEPS_MAX 32 /* of a graph; each may get a topic */
+
+static struct instance feeder;
+
+static char *open_fed(const struct script *first)
+{
+    (void)first;
+    for (uint32_t i = 1; i <= STEPS_MAX; i++) {
+        OWNED char *topic = text_format("s%u", i);
+        fake_kafka_create_topic(topic, (int32_t)random_between(1, 3), false);
+    }
+    instance_init(&feeder, "w");
+    char *text = open_graph("fed");
+    instance_start(&feeder);
+    return text;
+}
+
+static void feed_and_kill(void)
+{
+    feed();
+    if (feeder.process == NULL && one_in(4)) {
+        instance_start(&feeder);
+    } else if (feeder.process != NULL && one_in(25)) {
+        instance_kill(&feeder);
+    }
+}
+
+static void end_fed_input(void)
+{
+    end_input();
+    if (feeder.process == NULL) {
+        instance_start(&feeder);
+    }
+}
+
+const struct model fed_model = {
+    open_fed, feed_and_kill, end_fed_input, count_events, read_rows, find_missing, .must_rest = true,
 };

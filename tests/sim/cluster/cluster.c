@@ -192,6 +192,11 @@ void cluster_run_following(void)
     run(&following_model);
 }
 
+void cluster_run_fed(void)
+{
+    run(&fed_model);
+}
+
 static uint32_t process_id(void)
 {
     return fiber_self()->process->id;

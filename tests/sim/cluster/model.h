@@ -27,6 +27,7 @@ struct model {
 extern const struct model events_model;    /**< job.lua */
 extern const struct model changes_model;   /**< a random graph of changing rows */
 extern const struct model following_model; /**< ...that follow the clock and a side table */
+extern const struct model fed_model;       /**< ...whose first steps run in a single job */
 
 /** The one in use. */
 extern const struct model *model;

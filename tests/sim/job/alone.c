@@ -28,11 +28,12 @@ static char *take_case(int arguments)
     return text;
 }
 
-char *alone_make_case(uint64_t seed)
+char *alone_make_case(uint64_t seed, bool is_cut)
 {
     lua_getfield(maker.L, 1, "make");
     lua_pushnumber(maker.L, (double)seed);
-    return take_case(1);
+    lua_pushboolean(maker.L, is_cut);
+    return take_case(2);
 }
 
 static int lua_fails(lua_State *L)

@@ -33,14 +33,17 @@ end
 local function text_of(case) return "return " .. write(case, 0) .. "\n" end
 local function read(text) return assert(loadstring(text))() end
 
+--- @param is_cut boolean whether the live run has two jobs, with a stream between them
 --- @return string case
-function M.make(seed)
+function M.make(seed, is_cut)
    math.randomseed(seed)
    local case = {
       seed = seed, edition = random(4) == 1 and 1 or 2, is_timed = random(5) > 1,
       delay_ms = ({ 0, 3000, 30000 })[random(3)], idle_ms = random(3) > 1 and 10000 or nil,
    }
-   histories.add(case, chains.make(case))
+   local needs = chains.make(case)
+   while is_cut and not chains.cut(case, needs) do needs = chains.make(case) end
+   histories.add(case, needs)
    return text_of(case)
 end
 
@@ -48,7 +51,7 @@ end
 --- returns false has made no valid case.
 
 local function without_steps(case, add)
-   for i = 1, #case.steps > 1 and #case.steps or 0 do
+   for i = 1, #case.steps > 1 and not case.cut and #case.steps or 0 do
       add(function(c)
          local before = chains.finish(c)
          table.remove(c.steps, i)

@@ -197,15 +197,21 @@ local function judge(made, is_first)
    return needs
 end
 
---- @return table? chain with one more step; nil: it does not fit
-local function extend(case, chain, step)
+--- @return string the statements that give a step its stream, in a block that stays open
+--- @return string the variable of that stream
+local function begin_step(chain, step)
    local receiver = step:match("^(%l+):") or "amounts"
    local names = chain.shape and script.parameters(chain.shape)
    local before = names and FROM_ANY[receiver]:gsub("%$", names) or FROM_SOURCE[receiver]
    if step:find(":reduce(", 1, true) then before = before:gsub("mill%.null", "0") end
-   local body = ("%sdo\nlocal %s = %s\ns = %s\nend\n"):format(chain.body, receiver, before, step)
+   return ("%sdo\nlocal %s = %s\n"):format(chain.body, receiver, before), receiver
+end
+
+--- @return table? chain with one more step; nil: it does not fit
+local function extend(case, chain, step)
+   local body = ("%ss = %s\nend\n"):format(begin_step(chain, step), step)
    local made = plan(case, body .. "s:to_stdout()")
-   local needs = made and judge(made, not names)
+   local needs = made and judge(made, not chain.shape)
    if not needs then return nil end
    if body:find(":event_time(", 1, true) then -- a history keeps only the field t within the laws
       needs.one_lane, needs.short_downtime = true, true
@@ -221,6 +227,47 @@ function M.finish(case)
    for _, step in ipairs(case.steps) do chain = chain and extend(case, chain, step) end
    case.body = chain and chain.body .. script.output(chain.shape, case.edition)
    return case.body and plan(case, case.body) and chain.needs or nil
+end
+
+--- The places between the calls of a step, as the lengths of the text before them.
+local function places_in(step)
+   local places = { #step:match("^%l*") }
+   while true do
+      local at = places[#places] + 1
+      local _, last = step:find("^%s*:[%w_]+%b()", at)
+      last = last or select(2, step:find("^%s*:[%w_]+ %b{}", at))
+      if not last then return places end
+      places[#places + 1] = last
+   end
+end
+
+local TO_STREAM = 's:to_files("$machine/out", { format = "stream" })'
+
+--- Cut a case's job in two, at a place in one of its steps.
+--- @return table? cut the writer's body, and the reader's with its `holds`; nil: one is refused
+--- @return table? needs of the reader
+local function cut_at(case, number, place)
+   local chain, step = { body = "" }, case.steps[number]
+   for i = 1, number - 1 do chain = extend(case, chain, case.steps[i]) end
+   local head = ("%ss = %s\nend\n"):format(begin_step(chain, step), step:sub(1, place))
+   local whole = extend(case, chain, step).body
+   local cut = { writer = head .. TO_STREAM,
+      reader = ("s = s%s\n%s"):format(step:sub(place + 1), case.body:sub(#whole + 1)) }
+   local writer = plan(case, cut.writer)
+   cut.holds = writer and writer.outputs[1].node.settings.note_begins:match('"holds":"(.*)"')
+   local reader = cut.holds and plan(setmetatable({ holds = cut.holds }, { __index = case }), cut.reader)
+   local needs = reader and judge(reader, false)
+   return needs and cut, needs
+end
+
+--- Give a case a `cut` at a random place. @return table? needs of both halves; nil: none fits
+function M.cut(case, needs)
+   local number = random(#case.steps)
+   local cut, more = cut_at(case, number, pick(places_in(case.steps[number])))
+   if not cut then return nil end
+   case.cut = cut
+   for need, is_needed in pairs(more) do needs[need] = needs[need] or is_needed end
+   return needs
 end
 
 --- Give a case up to five steps. @return table needs

@@ -66,13 +66,20 @@ local function deploy(case, machine, options)
    assert(file:close())
 end
 
+--- @return string[] texts of the published files, in their order
+local function read_parts()
+   local parts, list = world.parts(), {}
+   for name in pairs(parts) do list[#list + 1] = name end
+   table.sort(list)
+   for i, name in ipairs(list) do list[i] = parts[name] end
+   return list
+end
+
 --- @return table counts of the rows, by their text
 local function read_rows(case)
-   local parts, names, rows = world.parts(), {}, {}
-   for name in pairs(parts) do names[#names + 1] = name end
-   table.sort(names)
-   for _, name in ipairs(names) do
-      for line in parts[name]:gmatch("[^\n]+") do
+   local rows = {}
+   for _, part in ipairs(read_parts()) do
+      for line in part:gmatch("[^\n]+") do
          if case.body:find('named("all")', 1, true) then
             local row, count = line:match('^%[(".*"),(%w+)%]$')
             rows[assert(row, line)] = tonumber(count) ~= 0 and tonumber(count) or nil
@@ -98,9 +105,20 @@ local function run_in_one_batch(case)
    return read_rows(case)
 end
 
+--- Give a reader the files of its writer, in their order, up to those of a round.
+local function pass_parts(case, machine, number)
+   local parts = case.parts
+   while parts.passed < math.floor(#parts * (number + 1) / (#case.rounds + 1) + 0.5) do
+      parts.passed = parts.passed + 1
+      local lane = { folder = machine .. "/a", age_ms = 0 }
+      writers.put(lane, ("part-%06d.json"):format(parts.passed), parts[parts.passed], "wb")
+   end
+end
+
 local function write_round(case, lanes, number)
+   if case.parts then pass_parts(case, case.machine, number) end
    for _, lane in ipairs(lanes) do
-      local lines = lines_of(case, lane, number)
+      local lines = case.parts and lane.source == "a" and {} or lines_of(case, lane, number)
       if lines[1] then
          world.trace(("%s writes %d lines"):format(lane.name, #lines))
          writers[lane.way](lane, lines)
@@ -115,7 +133,7 @@ local COUNTERS = {
 
 --- The writers stand still while the job is frozen or down, unless it stays down for a round.
 local function strike(case, round)
-   if round.options then deploy(case, "live", round.options) end
+   if round.options then deploy(case, case.machine, round.options) end
    if round.fault == "reload" then
       return world.count("reloads", world.send("reload") and 1 or 0)
    end
@@ -142,21 +160,34 @@ local function play_round(case, lanes, number)
    world.sleep(round.wait_ms)
 end
 
-local function run_live(case)
-   local lanes = open_machine(case, "live", case.has_rocksdb)
+--- @param half table the `machine`; and the fields in which a half of a job differs from the case
+local function run_live(whole, half)
+   local case = setmetatable(half, { __index = whole })
+   local lanes = open_machine(case, case.machine, case.has_rocksdb)
    world.count("rocksdb_jobs", case.has_rocksdb and 1 or 0)
-   deploy(case, "live", case.options)
+   deploy(case, case.machine, case.options)
    write_round(case, lanes, 0)
    world.start(false)
    world.sleep(case.seed % 3 * 1000)
    for number in ipairs(case.rounds) do play_round(case, lanes, number) end
    world.sleep(case.last_wait_ms)
    world.send("stop")
-   if case.body:find("ttl") then -- without input or windows, --once leaves the watermark alone
+   -- Without input or windows, --once leaves the watermark alone.
+   if whole.body:find("ttl") and not case.parts then
       writers[lanes[1].way](lanes[1], { heartbeat(lanes[1]) })
    end
    world.start(true) -- it reads the rest, and closes all windows
-   return read_rows(case)
+end
+
+--- A reader cannot slow its writer down, so it loses nothing if they run one after the other.
+local function run_halves(case)
+   local cut = case.cut
+   world.trace(("the writer:\n%s\nthe reader of %q:\n%s"):format(cut.writer, cut.holds, cut.reader))
+   run_live(case, { machine = "writer", body = cut.writer })
+   local parts = read_parts()
+   world.trace("the stream:\n" .. table.concat(parts))
+   parts.passed = 0
+   run_live(case, { machine = "reader", body = cut.reader, holds = cut.holds, parts = parts })
 end
 
 --- @return string? a row that `rows` has more often than `others`
@@ -172,7 +203,8 @@ return function(case)
    math.randomseed(case.seed)
    world.trace("the job:\n" .. case.body)
    local wanted = run_in_one_batch(case)
-   local found = run_live(case)
+   if case.cut then run_halves(case) else run_live(case, { machine = "live" }) end
+   local found = read_rows(case)
    local lost, extra = find_surplus(wanted, found), find_surplus(found, wanted)
    if lost or extra then
       error(("wrong: only in one batch: %s; only live: %s"):format(lost or "none", extra or "none"),

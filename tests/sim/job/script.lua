@@ -42,7 +42,7 @@ local function source(name, options)
       :filter(function(e) return e.id >= 0 end)
 end
 
-local s = source("a", { $a })
+local s = $first
 local others = source("b", { $b })
    :map_to_pair(function(e) return e.user, e.temperature end)
 ]]
@@ -68,9 +68,12 @@ end
 
 --- @param given table the machine, and the texts of the options of the job and of both sources
 function M.text(case, given)
+   local link = case.holds and ('job:file_stream("%s/a", { format = "stream", holds = %q, %s })'
+      .. ':named("a")'):format(given.machine, case.holds, (given.a:gsub("recursive = true", "")))
    local time = (':event_time("t", { max_delay = %d, idle = %q })'):format(case.delay_ms,
       case.idle_ms and case.idle_ms .. "ms" or "forever")
    local names = setmetatable({
+      first = link or ('source("a", { %s })'):format(given.a),
       module = case.edition == 2 and "tidemill.v2" or "tidemill",
       time = case.is_timed and time:gsub("= (%d+),", '= "%1ms",') or "",
    }, { __index = given })

@@ -12,6 +12,7 @@ local function put(lane, name, bytes, mode)
    world.touch(path, lane.age_ms)
    if known then known:close() else world.touch(lane.folder, 0) end
 end
+M.put = put
 
 local function get(lane, name)
    local file = assert(io.open(lane.folder .. "/" .. name, "rb"))

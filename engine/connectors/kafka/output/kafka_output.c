@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "connectors/kafka/output/cluster_output.h"
+#include "connectors/kafka/output/message_row.h"
 #include "connectors/kafka/output/refusal_search.h"
 #include "connectors/kafka/output/row_sender.h"
 #include "connectors/kafka/output/transaction_size.h"
@@ -410,5 +411,6 @@ const struct output_ops output_to_kafka = {
     .open = open_output,
     .close = close_output,
     .prepare = remote_prepare,
+    .wrap_note = message_row_wrap_note,
     .needs_rows = true,
 };

@@ -56,3 +56,12 @@ bool message_row_header(struct message_row *row, struct slice *name, struct slic
 {
     return take_text(&row->headers, name) && name->data != NULL && take_text(&row->headers, value);
 }
+
+void message_row_wrap_note(struct slice note, struct buffer *row)
+{
+    static const char key[] = "watermark";
+    mill_pack_array(row, 3);
+    mill_pack_nil(row);
+    mill_pack_string(row, key, sizeof key - 1);
+    mill_pack_string(row, note.data, note.size);
+}

@@ -10,6 +10,7 @@
  */
 #pragma once
 
+#include "base/buffer.h"
 #include "base/bytes.h"
 
 struct message_row {
@@ -22,5 +23,7 @@ struct message_row {
 
 /** @return false: the row is damaged */
 bool message_row_read(struct slice bytes, struct message_row *row);
+/** As output_ops.wrap_note. The message has a key, which a compacted topic needs. */
+void message_row_wrap_note(struct slice note, struct buffer *row);
 /** @return false: there is no further header */
 bool message_row_header(struct message_row *row, struct slice *name, struct slice *value);

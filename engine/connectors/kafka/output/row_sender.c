@@ -93,6 +93,8 @@ int row_sender_use(struct row_sender *s, const struct settings *settings,
     s->bytes_max = kafka_option_number(settings, "kafka.message.max.bytes", KAFKA_MESSAGE_BYTES);
     s->is_compressed = names_codec(client, "kafka.compression.codec") ||
                        names_codec(client, "kafka.compression.type");
+    bool is_ordered = settings_text(settings, "envelope") != NULL;
+    s->partition = is_ordered ? KAFKA_PARTITION_FIRST : RD_KAFKA_PARTITION_UA;
     rd_kafka_topic_t *unused = NULL;
     return topic == NULL ? 0 : kafka_producer_topic(producer, s->topic, &unused, e);
 }
@@ -312,7 +314,7 @@ int row_sender_send(struct row_sender *s, struct slice bytes, struct error *e)
     }
     t->has_keyless |= row.key.data == NULL;
     struct kafka_message m = {t->handle,
-                              RD_KAFKA_PARTITION_UA,
+                              s->partition,
                               row.key,
                               row.value,
                               row.headers.size == 0 ? NULL : make_headers(&row),

@@ -31,6 +31,7 @@ struct row_sender {
     struct slice topic; /* data NULL: each row names its own */
     uint64_t bytes_max; /* the option message.max.bytes */
     bool is_compressed;
+    int32_t partition; /* as kafka_message.partition */
     struct known_rules *topics;
     uint32_t topic_count;
     uint32_t topic_capacity;

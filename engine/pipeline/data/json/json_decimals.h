@@ -32,6 +32,15 @@ struct mill_cell json_marked_cell(struct mill_cell cell, struct slice token);
  * become "NaN", "Infinity" and "-Infinity". In cell.c. */
 int json_add_with_marks(struct slice value, struct buffer *into);
 
+/**
+ * Append a text without its marks.
+ * @param places  gets ",N" for each mark: N numbers and strings come before its value in the text
+ */
+void json_split_marks(struct slice text, struct buffer *into, struct buffer *places);
+/** The reverse. @param places  ascending numbers, with anything between them
+ *  @return false: a place is not that of a number */
+bool json_join_marks(struct slice text, struct slice places, struct buffer *into);
+
 /** Remove the marks in a buffer, from an offset on. row_writers.lua declares this too. */
 #pragma GCC visibility push(default)
 void mill_json_drop_marks(struct buffer *b, size_t from);

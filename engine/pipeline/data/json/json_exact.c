@@ -11,14 +11,16 @@
 #include "pipeline/data/json/json_decimals.h"
 #include "pipeline/data/json/json_read.h"
 #include "pipeline/data/msgpack.h"
+#include "pipeline/data/msgpack_short.h"
 #include "pipeline/data/utf8.h"
 
 #define NUMBER_BYTES 64
 
-static bool is_tag(struct slice name)
+static bool is_tag(struct slice name, bool is_whole)
 {
     return slice_is(name, "$bytes") || slice_is(name, "$number") || slice_is(name, "$map") ||
-           slice_is(name, "$decimal");
+           slice_is(name, "$decimal") ||
+           (is_whole && (slice_is(name, "$record") || slice_is(name, "$null")));
 }
 
 /* --- writing --- */
@@ -47,10 +49,25 @@ static void write_record(struct slice text, struct buffer *into)
     }
 }
 
-static void write_scalar(struct slice scalar, struct buffer *into)
+static void write_whole_record(struct slice text, struct buffer *into)
+{
+    OWNED_BUFFER places = {.max = into->max};
+    json_add_text(into, "{\"$record\":[");
+    json_split_marks(text, into, &places);
+    (void)!buffer_append(into, places.data, places.size);
+    json_add_text(into, "]}");
+}
+
+enum form { FORM_SHOWN, FORM_WHOLE, FORM_WHOLE_MEMBER };
+
+static void write_scalar(struct slice scalar, enum form form, struct buffer *into)
 {
     struct mill_cell cell = cell_of_scalar(scalar);
-    if (cell.known != 0) {
+    if (form == FORM_WHOLE_MEMBER && (uint8_t)scalar.data[0] == MSGPACK_NIL) {
+        json_add_text(into, "{\"$null\":true}");
+    } else if (form != FORM_SHOWN && cell.kind == MILL_RECORD) {
+        write_whole_record(cell_slice(&cell), into);
+    } else if (cell.known != 0) {
         struct slice text = msgpack_spelling(scalar, &cell.num);
         bool is_decimal = (cell.known & MILL_IS_DECIMAL) != 0;
         json_add_text(into, is_decimal ? "{\"$decimal\":\"" : "");
@@ -76,12 +93,12 @@ static void skip(struct slice bytes, size_t *at)
     }
 }
 
-static bool is_object(struct slice bytes, size_t at, uint32_t count)
+static bool is_object(struct slice bytes, size_t at, uint32_t count, bool is_whole)
 {
     for (uint32_t i = 0; i < count; i++) {
         struct mill_cell name = cell_of_msgpack(msgpack_step(bytes, &at).scalar);
         if (name.kind != MILL_STRING || !utf8_is_valid(name.ptr, name.len) ||
-            (count == 1 && is_tag(cell_slice(&name)))) {
+            (count == 1 && is_tag(cell_slice(&name), is_whole))) {
             return false;
         }
         skip(bytes, &at);
@@ -89,14 +106,15 @@ static bool is_object(struct slice bytes, size_t at, uint32_t count)
     return true;
 }
 
-static void write_value(struct slice bytes, size_t *at, struct buffer *into)
+static void write_value(struct slice bytes, size_t *at, enum form form, struct buffer *into)
 {
     struct msgpack_item item = msgpack_step(bytes, at);
     if (item.scalar.data != NULL) {
-        write_scalar(item.scalar, into);
+        write_scalar(item.scalar, form, into);
         return;
     }
-    bool has_pairs = item.is_map && !is_object(bytes, *at, item.count);
+    form = form == FORM_SHOWN ? form : item.is_map ? FORM_WHOLE_MEMBER : FORM_WHOLE;
+    bool has_pairs = item.is_map && !is_object(bytes, *at, item.count, form != FORM_SHOWN);
     const char *begin = item.is_map ? "{" : "[";
     const char *end = item.is_map ? "}" : "]";
     json_add_text(into, has_pairs ? "{\"$map\":[[" : begin);
@@ -105,10 +123,10 @@ static void write_value(struct slice bytes, size_t *at, struct buffer *into)
             json_add_text(into, has_pairs ? "],[" : ",");
         }
         if (item.is_map) {
-            write_value(bytes, at, into);
+            write_value(bytes, at, form, into);
             json_add_text(into, has_pairs ? "," : ":");
         }
-        write_value(bytes, at, into);
+        write_value(bytes, at, form, into);
     }
     json_add_text(into, has_pairs ? "]]}" : end);
 }
@@ -116,7 +134,13 @@ static void write_value(struct slice bytes, size_t *at, struct buffer *into)
 void json_exact_write(struct slice value, struct buffer *into)
 {
     size_t at = 0;
-    write_value(value, &at, into);
+    write_value(value, &at, FORM_SHOWN, into);
+}
+
+void json_exact_write_whole(struct slice value, struct buffer *into)
+{
+    size_t at = 0;
+    write_value(value, &at, FORM_WHOLE, into);
 }
 
 /* --- reading --- */
@@ -124,10 +148,20 @@ void json_exact_write(struct slice value, struct buffer *into)
 struct reading {
     struct arena arena;
     bool keeps_texts;
+    bool is_whole;
     struct buffer *into;
 };
 
 static const char *read_value(struct reading *r, struct slice text, bool is_inside);
+
+static const char *read_member(struct reading *r, struct slice text)
+{
+    if (r->is_whole && slice_is(text, "null")) {
+        mill_pack_unseen_null(r->into);
+        return NULL;
+    }
+    return read_value(r, text, true);
+}
 
 /* @return lives in the arena */
 static struct json_item *items_of(struct reading *r, struct slice text, uint32_t *count)
@@ -168,7 +202,7 @@ static const char *read_pairs(struct reading *r, struct slice text)
                            !(name.kind == MILL_NUMBER && isnan(name.num));
             wrong = is_name ? NULL : "a name in $map must be a string, a number, true or false";
         }
-        wrong = wrong == NULL ? read_value(r, pair[1].value, true) : wrong;
+        wrong = wrong == NULL ? read_member(r, pair[1].value) : wrong;
     }
     return wrong;
 }
@@ -183,8 +217,31 @@ static bool read_decimal(struct reading *r, struct slice text)
     return is_decimal;
 }
 
+static const char *read_record(struct reading *r, struct slice text)
+{
+    struct mill_cursor c;
+    struct json_item first;
+    bool has_record = text.data[0] == '[' && mill_json_begin(&c, text.data, text.size) &&
+                      json_next_item(&c, &first) && first.value.data[0] == '{';
+    size_t room = (1 + JSON_DECIMAL_MARK_BYTES) * text.size;
+    struct buffer marked = {.data = arena_alloc(&r->arena, room), .capacity = room, .max = room};
+    size_t used = has_record ? (size_t)(first.value.data - text.data) + first.value.size : 0;
+    if (!has_record || !json_join_marks(first.value, slice_after(text, used), &marked)) {
+        return "$record must be a list of an object and the places of its decimals";
+    }
+    mill_pack_record(r->into, marked.data, marked.size);
+    return NULL;
+}
+
 static const char *read_tagged(struct reading *r, const struct json_item *only)
 {
+    if (slice_is(only->name, "$record")) {
+        return read_record(r, only->value);
+    }
+    if (slice_is(only->name, "$null")) {
+        mill_pack_nil(r->into);
+        return NULL;
+    }
     if (slice_is(only->name, "$map")) {
         return read_pairs(r, only->value);
     }
@@ -227,7 +284,7 @@ static const char *read_object(struct reading *r, struct slice text)
         }
         members[i].name = cell_slice(&name);
     }
-    if (count == 1 && is_tag(members[0].name)) {
+    if (count == 1 && is_tag(members[0].name, r->is_whole)) {
         return read_tagged(r, members);
     }
     qsort(members, count, sizeof *members, by_name);
@@ -237,7 +294,7 @@ static const char *read_object(struct reading *r, struct slice text)
         mill_pack_string(r->into, members[i].name.data, members[i].name.size);
         wrong = i > 0 && by_name(&members[i - 1], &members[i]) == 0
                     ? "an object has a name twice"
-                    : read_value(r, members[i].value, true);
+                    : read_member(r, members[i].value);
     }
     return wrong;
 }
@@ -288,5 +345,14 @@ const char *json_exact_read(struct slice text, bool keeps_texts, struct buffer *
     struct reading r = {.keeps_texts = keeps_texts, .into = into};
     const char *wrong = read_value(&r, json_trim(text), false);
     arena_deinit(&r.arena);
+    return wrong;
+}
+
+const char *json_exact_read_whole(struct slice text, struct arena *scratch, struct buffer *into)
+{
+    struct reading r = {.arena = *scratch, .keeps_texts = true, .is_whole = true, .into = into};
+    const char *wrong = read_value(&r, json_trim(text), false);
+    *scratch = r.arena;
+    arena_reset(scratch);
     return wrong;
 }

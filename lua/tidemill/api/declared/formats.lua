@@ -3,7 +3,7 @@ local COLUMN_TYPE = '"string"|"integer"|"unsigned"|"number"|"decimal"|"boolean"|
 
 return {
    summary = "Options for the formats of input and of files, and tables beside a stream.",
-   kinds = { format = { "text" }, table_format = {} },
+   kinds = { format = { "text" }, table_format = {}, row_view = {} },
    formats = { text = { order = 0, gives_strings = true, takes_record_begins = true } },
    differences = {
       message_lines = {

@@ -217,4 +217,7 @@ local function write(w, node)
    w.time = time
 end
 
-return { gives = "same", keeps = true, gives_time = true, method = method, write = write }
+return {
+   gives = "same", keeps = true, gives_time = true, method = method, write = write,
+   write_largest = write_largest,
+}

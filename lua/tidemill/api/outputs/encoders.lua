@@ -5,6 +5,9 @@
 --- Its declaration may have a `frame`, and the `extension` of its files.
 --- A message holds the bytes themselves. Rows for files and standard output wait as lines of
 --- base64, which the engine decodes when it publishes them (engine/pipeline/output/forms).
+---
+--- A format with `envelope(what, checked)` in its place writes each row as a line of JSON, with all
+--- that the row has: its key, its window and its time. Its reader needs the lines in their order.
 local abi = require "tidemill.abi"
 local format_kinds = require "tidemill.api.format_kinds"
 local frames = require "tidemill.api.frames"
@@ -20,6 +23,16 @@ local CODE = format_kinds.code("formats")
 ---@field name string for messages
 ---@field encode fun(value: any): string with its frame
 ---@field extension string of files
+
+---@class tidemill.Envelope
+---@field name string
+---@field follow fun(node: table, input: table) completes the output's node, for its stream
+---@field writers fun(tools: table): tidemill.EnvelopeWriters
+
+---@class tidemill.EnvelopeWriters
+---@field line RowWriter
+---@field key? fun(b: ffi.cdata*, k: any, first: number?, last: number?) JSON that names a changing row
+---@field withdraws fun(v: any): any whether the row is a withdrawal
 
 ---@param what string
 ---@param frame any as the option `frame`; "line" for a line end
@@ -65,7 +78,8 @@ end
 ---@param schema table
 ---@param given table?
 ---@param are_messages boolean? the target keeps rows apart, so they need no frame
----@return table checked, tidemill.Encoder? encoder
+---@return table checked with the `envelope` of its format, if that has one
+---@return tidemill.Encoder? encoder
 function M.check(what, schema, given, are_messages)
    local checked = options.check(what, schema, given)
    local can = checked.format_object or format_kinds.can(checked.format)
@@ -73,6 +87,7 @@ function M.check(what, schema, given, are_messages)
    refuse_other_options(what, schema, checked)
    if not code.encoder then
       if checked.frame then options.fail("%s: frame is an option of binary formats", what) end
+      if code.envelope then checked.format, checked.envelope = "json", code.envelope(what, checked) end
       return checked, nil
    end
    local frame = choose_frame(what, checked, can, are_messages)
@@ -81,6 +96,20 @@ function M.check(what, schema, given, are_messages)
       encode = with_frame(what, frame, code.encoder(what, checked)),
       extension = can.extension or frame == "line" and "txt" or "bin",
    }
+end
+
+--- Let an output write its rows in an envelope, if its format has one.
+---@param node table
+---@param envelope tidemill.Envelope?
+---@param make_writer fun(writers: tidemill.EnvelopeWriters, tools: table): RowWriter
+---@return table node
+function M.use_envelope(node, envelope, make_writer)
+   if not envelope then return node end
+   node.detail, node.row_readers = envelope.name, nil
+   node.settings.envelope = envelope.name
+   function node.follow(input) envelope.follow(node, input) end
+   function node.make_writer(tools) return make_writer(envelope.writers(tools), tools) end
+   return node
 end
 
 --- Make the function that appends the bytes of a value to a buffer.

@@ -81,6 +81,7 @@ return {
             result = "tidemill.Stream",
             groups = {
                "table_output", "backlog", "s3_output", "encoded_output", "protobuf_output",
+               "stream_output",
             },
             options = {
                format = {

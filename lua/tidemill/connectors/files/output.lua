@@ -62,6 +62,8 @@ end
 function M.to_files(dir, given)
    local is_s3 = folders.check("to_files", dir)
    local checked, encoder = encoders.check("to_files", OPTIONS, given)
+   -- Its reader has taken the files, so a restore must not write them again unasked.
+   checked.remote = checked.remote or checked.envelope and not is_s3
    if (checked.backlog or checked.when_full) and not (checked.remote or is_s3) then
       options.fail("to_files: backlog and when_full need remote = true; without it, rows are in "
          .. "the folder before their batch is committed")
@@ -81,7 +83,8 @@ function M.to_files(dir, given)
    else
       refuse_s3_options(checked)
    end
-   return forms.apply("to_files", node, checked, is_s3 or checked.remote and checked.roll ~= nil)
+   forms.apply("to_files", node, checked, is_s3 or checked.remote and checked.roll ~= nil)
+   return encoders.use_envelope(node, checked.envelope, function(writers) return writers.line end)
 end
 
 --- A new folder, PREFIX-TIME or PREFIX-TIME.SUFFIX, for each batch.

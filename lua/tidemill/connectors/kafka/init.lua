@@ -61,7 +61,9 @@ local TO_KAFKA = {
       delivery_note = "Consumers must set `isolation.level=read_committed`. With "
          .. "`exactly_once = false`, at least once.",
    },
-   groups = { "kafka", "backlog", "avro_output", "encoded_output", "protobuf_output" },
+   groups = {
+      "kafka", "backlog", "avro_output", "encoded_output", "protobuf_output", "stream_output",
+   },
    options = {
       topic = {
          type = "any", shape = "string|" .. of_row "string", required = true,

@@ -73,7 +73,10 @@ return function(given)
       bytes_max = tonumber(settings["kafka.message.max.bytes"]) or MESSAGE_BYTES_DEFAULT,
    }
    local target = target_of(settings.topic, checked.id)
-   return {
+   if checked.envelope and form.topic then
+      options.fail("to_kafka: a %s is one topic; give its name", checked.envelope.name)
+   end
+   return encoders.use_envelope({
       target = target, format = "message", detail = checked.format, settings = settings,
       owns = target, if_shared = "write to %s; give one of them an id",
       takes_slices = messages.is_verbatim(form), refuse_cluster = cluster.refuse_output,
@@ -81,5 +84,5 @@ return function(given)
       row_readers = messages.readers(form), encoder = encoder,
       target_of = function(input) return messages.target(form, input) end,
       way_to_key = "give the messages a key",
-   }
+   }, checked.envelope, function(...) return messages.envelope_writer(form, ...) end)
 end

@@ -101,10 +101,12 @@ return function(_, given)
    settings.chooses_start = checked.start ~= "earliest" or nil
    positions.follow(settings, "kafka:")
    local key = checked.key
-   checked.key = nil -- formats know a table's option of this name
+   checked.key, checked.message_key = nil, key -- formats know a table's option of this name
+   formats.check_messages("kafka", checked)
+   key = key or checked.needs_tombstones and "text" or nil
    return {
       source = "kafka", target = "", detail = settings.topics or settings.pattern,
-      options = formats.check_messages("kafka", checked), settings = settings,
+      options = checked, settings = settings,
       messages = { key = key, topic = (settings.topics or ""):match("^[^,]*") }, keyed = key ~= nil,
       refuse_cluster = cluster.refuse_source,
       is_ordered = key ~= nil, -- print() could not sort messages that have no key

@@ -59,7 +59,9 @@ local function must_wait(name, left, right, spans_batches, is_per_batch)
       return false
    end
    local obstacle = window_sides.find_obstacle(left, right)
-   if not obstacle then return spans_batches or editions.follows("windows_wait") end
+   if not obstacle then
+      return spans_batches or timing.is_told(left) or editions.follows("windows_wait")
+   end
    if spans_batches then options.fail("%s: %s", name, obstacle) end
    editions.refuse("different_windows", ("%s: %s"):format(name, obstacle))
    return false

@@ -25,6 +25,7 @@ end
 ---@param seen table<table, boolean>
 ---@return boolean
 function M.may_give_nothing(node, seen)
+   if node.is_told then return true end
    if seen[node] or (operators.of(node) or {}).gives_time then return false end
    seen[node] = true
    if may_drop(node) or node.stage and not node.window then return true end
@@ -128,7 +129,7 @@ end
 ---@return string
 local function describe_unresolved(before)
    local stage = before.may_be_filled and find_end_of_fill(before) or before.stage and before
-      or before.last_stage
+      or before.last_stage or before
    return ("if %s at %s stops emitting results for a firing key, the key stays firing, "
       .. "and a later problem raises no new alert; give %sthe alert forget_after or silent_after, "
       .. "with a duration longer than the usual time between results"):format(

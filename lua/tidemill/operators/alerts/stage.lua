@@ -118,7 +118,7 @@ local function note_silence(before, silent_after)
    local shown = units.format_duration
    if type(silent_after) == "function" then silent_after = math.huge end
    for _, event in ipairs(before.event or {}) do
-      local idle = event.options.idle
+      local idle = event.is_told and 0 or event.options.idle
       if idle == options.FOREVER then
          note(before.job, 'event_time at %s has idle = "forever", so no key is reported while all '
             .. "input is silent; give idle a duration to report keys in that case too", event.line)

@@ -15,10 +15,13 @@
 ---                 The output's `make_deleter` then writes it (compile/row_writers.lua)
 ---     appends_versions  whether chains of 0.3.0 go on giving it each version, and no withdrawal
 ---     keeps_last  with that: whether it keeps a key's last version, which may then be stale
+---     shows_time  whether it gets a row again whose time alone has changed
+---     shows_all   whether it keeps all rows of a key. The output's writer finds their ids in M.id
 ---
 --- Tests and the prompt write all rows as JSON. There a deletion with `needs_row` is the pair
 --- [the target's key, null], with the window if `by_window`. Any other row is as the script made
 --- it, and its target's key is key_of of it. The output's node has this table as `target_rows`.
+local abi = require "tidemill.abi"
 local claims = require "tidemill.operators.changes.claims"
 local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
@@ -30,6 +33,9 @@ local values = require "tidemill.values.values"
 local M = {}
 
 local GONE = 1 -- in a group's `left`
+
+--- The id of the row that is being written, for a target that `shows_all`.
+M.id = abi.ffi.new("struct mill_slice")
 
 --- The fields of such a stage after a node.
 ---@param input table
@@ -114,7 +120,8 @@ function M.describe(node)
       settings = {
          is_producer = node.is_producer, expires = node.expires, tells_time = node.tells_time,
          has_open_windows = target.has_open_windows, deletes_first = node.deletes_first,
-         warns = not node.is_producer and not node.tells_time,
+         warns = not (node.is_producer or node.tells_time or target.shows_all),
+         shows_time = target.shows_time, shows_all = target.shows_all,
       },
    }
 end
@@ -143,7 +150,8 @@ function M.gather(w, node)
    local target = node.target_rows
    local time = (node.keeps_time or w.window or node.event) and w.time or "0"
    local row = {
-      key = w.key, order = "2 ^ 53 - " .. time, id = rows.ID, in_window = target.by_window,
+      key = w.key, order = "2 ^ 53 - " .. (target.shows_all and "0" or time), id = rows.ID,
+      in_window = target.by_window,
       has_window = true, time = (node.tells_time or node.keeps_time) and time or nil,
    }
    if target.key_of then row.key, row.own_key = claims.write(w, node) end
@@ -162,6 +170,9 @@ local HEAD = {
       groups.read_value(w)
       w:unmark("v")
       if node.target_rows.key_of then claims.read(w) end
+      if node.target_rows.shows_all then
+         w:add("%s.ptr, row_id.len = g.after.ptr, g.after.len", w:constant("row_id", M.id))
+      end
       if node.target_rows.needs_row or node.tells_time then
          w.is_deleted = ("g.left == %d"):format(GONE)
       elseif not node.is_producer then

@@ -12,6 +12,7 @@ local rows = require "tidemill.operators.changes.rows"
 local step_names = require "tidemill.api.step_names"
 local target_keys = require "tidemill.api.outputs.target_keys"
 local timing = require "tidemill.api.timing"
+local window_zones = require "tidemill.api.window_zones"
 local units = require "tidemill.api.units"
 local values = require "tidemill.values.values"
 local window_zones = require "tidemill.api.window_zones"
@@ -41,6 +42,8 @@ local function check_windows(input)
          .. "a key's previous record is :over { rows = 2 }:previous()", label_of(input))
    elseif not window then
       fail("%s has different windows; put with_previous before it", label_of(input))
+   elseif window.zone and (input.job.nodes[window_zones.of(input).id] or {}).is_told then
+      fail("cannot follow windows of the calendar that another job has made; put it into that job")
    elseif window.kind == "session" then
       fail("sessions start at any time, so no session is a fixed distance from another. For a "
          .. "key's previous session, write :map_values(|v, _, w| -> { value = v, start_ms = "

@@ -81,23 +81,34 @@ local function check_zone(zone, unit, ms)
 end
 
 --- Describe the windows. `zone` is for the engine; api/window_zones.lua explains the other fields.
+---@param unit string
+---@param ms integer
+---@param place string|function|nil
+---@param starts_at integer? ms
+---@return table window
+function M.describe(unit, ms, place, starts_at)
+   local zone = check_zone(place == nil and "UTC" or place, unit, ms)
+   if (starts_at or 0) > 0 then zone = ("%s from minute %d"):format(zone, starts_at / MINUTE_MS) end
+   return { kind = "tumbling", size = ms, slide = ms, pane = ms, zone = zone, unit = unit,
+      place = place, starts_at = starts_at or 0, has_start = starts_at ~= nil }
+end
+
+--- The windows that a script asks for.
 ---@param size any the script's
 ---@param duration integer? its ms, unless it is one of M.SIZES
 ---@param checked table the options
 ---@return table window
 function M.window(size, duration, checked)
    local unit, ms = unit_of(size, duration)
-   local zone = check_zone(checked.zone == nil and "UTC" or checked.zone, unit, ms)
-   local starts_at = checked.starts_at and read_start(unit, checked.starts_at) or 0
-   if unit == "part" and ms % MINUTE_MS == 0 then starts_at = starts_at % ms end
-   if starts_at > 0 then zone = ("%s from minute %d"):format(zone, starts_at / MINUTE_MS) end
+   local starts_at = checked.starts_at and read_start(unit, checked.starts_at)
+   if starts_at and unit == "part" and ms % MINUTE_MS == 0 then starts_at = starts_at % ms end
+   local window = M.describe(unit, ms, checked.zone, starts_at)
    if type(checked.zone) == "function" and checked.fill ~= nil then
       fail("fill needs one zone for all keys. Give each zone a stream of its own with filter(), "
          .. "and a window with that zone")
    end
-   return { kind = "tumbling", size = ms, slide = ms, pane = ms, zone = zone, unit = unit,
-      place = checked.zone, starts_at = starts_at, has_start = checked.starts_at ~= nil,
-      emit = checked.emit, correct_for = checked.correct_for }
+   window.emit, window.correct_for = checked.emit, checked.correct_for
+   return window
 end
 
 return M

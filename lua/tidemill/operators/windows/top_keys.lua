@@ -128,7 +128,8 @@ end
 local function window_before(input, n)
    local of = input.windowed and timing.window_of(input)
    inputs.refuse_lost_window("top_keys", timing.find_window_loss(input))
-   if not of and (not input.windowed or not input.inputs and not input.last_stage.window) then
+   if not of and (not input.windowed or not input.inputs
+      and input.last_stage and not input.last_stage.window) then
       fail("needs the results of tumbling() or sliding() with their windows, as in "
          .. ':tumbling("1h"):count():top_keys(10), or of running(), but %s at %s gives none; the '
          .. "largest records of a batch are top(n, f)", step_names.of(input), input.line)

@@ -86,7 +86,7 @@ end
 local function line_of(node, record)
    if type(record) == "string" then return record end
    if format_kinds.can(node.options.format).lines_are_json and type(record) == "table" then
-      return records.json.encode(record)
+      return formats.encode_input(node.options, record) or records.json.encode(record)
    end
    if type(record) ~= "table" then
       options.fail("t:input: a line must be a string, not %s", options.show(record))

@@ -1,0 +1,99 @@
+#include "job/epoch/time_notes.h"
+
+#include <inttypes.h>
+
+#include "base/min_max.h"
+#include "pipeline/output/output.h"
+
+/* In a silence, the time between two notes is this part of its length, within these bounds. */
+#define PAUSE_PART   100
+#define PAUSE_MS_MIN 1000
+#define PAUSE_MS_MAX (WATERMARK_AHEAD_MS / 2)
+
+#define NOTE_BYTES_MAX (4 * KIB)
+
+static int64_t lower(int64_t ms, const struct graph_output *o)
+{
+    return ms == WATERMARK_NONE ? ms : max_i64(ms - o->behind_ms, 0);
+}
+
+/* Before the watermarks have advanced, this gives those in force. */
+static struct watermark_note note_of(const struct times *t, const struct epoch *epoch,
+                                     const struct graph_output *o)
+{
+    struct watermark_note note = {WATERMARK_END, WATERMARK_END, epoch->machine_ms};
+    for (uint32_t i = 0; i < o->event_count; i++) {
+        const struct watermark *w = &t->marks[o->events[i]];
+        note.earned_ms = min_i64(note.earned_ms, lower(w->next_earned_ms, o));
+        note.reach_ms = min_i64(note.reach_ms, lower(watermark_reach(w), o));
+        note.quiet_at_ms = w->is_quiet ? note.quiet_at_ms : WATERMARK_NONE;
+    }
+    return note;
+}
+
+void time_notes_begin(struct time_notes *n, const struct times *t, const struct epoch *epoch)
+{
+    const struct graph *g = t->job->graph;
+    for (uint32_t i = 0; i < g->output_count; i++) {
+        if (g->outputs[i].event_count > 0 && !n->last[i].is_known) {
+            n->last[i] = (struct time_note){true, note_of(t, epoch, &g->outputs[i]),
+                                            epoch->clock_ms, epoch->clock_ms};
+        }
+        n->next[i] = n->last[i];
+    }
+}
+
+bool time_notes_is_due(const struct time_notes *n, const struct times *t, const struct epoch *epoch,
+                       uint32_t output)
+{
+    const struct graph_output *o = &t->job->graph->outputs[output];
+    const struct time_note *last = &n->last[output];
+    if (o->event_count == 0) {
+        return false;
+    }
+    struct watermark_note now = note_of(t, epoch, o);
+    if (now.earned_ms != last->times.earned_ms || now.reach_ms < last->times.reach_ms) {
+        return true;
+    }
+    int64_t pause_ms = (epoch->clock_ms - last->moved_ms) / PAUSE_PART;
+    pause_ms = min_i64(max_i64(pause_ms, PAUSE_MS_MIN), PAUSE_MS_MAX);
+    bool has_paused = epoch->clock_ms - last->written_ms >= pause_ms;
+    return (now.reach_ms > last->times.reach_ms && (has_paused || epoch_is_last(epoch))) ||
+           (now.quiet_at_ms != WATERMARK_NONE && has_paused);
+}
+
+static void add_time(struct buffer *text, const char *name, int64_t ms)
+{
+    if (ms != WATERMARK_NONE) {
+        (void)!buffer_printf(text, ",\"%s\":%" PRId64, name, ms);
+    }
+}
+
+int time_notes_write(struct time_notes *n, const struct times *t, const struct epoch *epoch,
+                     uint32_t output, struct mill_rows *rows)
+{
+    const struct output *o = t->job->outputs[output];
+    struct time_note *next = &n->next[output];
+    struct watermark_note now = note_of(t, epoch, o->graph);
+    next->moved_ms = now.earned_ms == next->times.earned_ms ? next->moved_ms : epoch->clock_ms;
+    next->written_ms = epoch->clock_ms;
+    next->times = now;
+    OWNED_BUFFER text = {.max = NOTE_BYTES_MAX};
+    (void)!buffer_printf(&text, "%s,\"watermark\":%" PRId64,
+                         settings_text(&o->graph->settings, "note_begins"),
+                         max_i64(now.earned_ms, 0));
+    add_time(&text, "clock", now.reach_ms > now.earned_ms ? now.reach_ms : WATERMARK_NONE);
+    add_time(&text, "quiet_at", now.quiet_at_ms);
+    (void)!buffer_append_byte(&text, '}');
+    if (o->ops->wrap_note == NULL) {
+        return rows_add(rows, text.data, text.size);
+    }
+    OWNED_BUFFER row = {.max = 2 * NOTE_BYTES_MAX};
+    o->ops->wrap_note(buffer_slice(&text), &row);
+    return rows_add(rows, row.data, row.size);
+}
+
+void time_notes_committed(struct time_notes *n)
+{
+    memcpy(n->last, n->next, sizeof n->last);
+}

@@ -1,0 +1,36 @@
+/*
+ * Tells the reader of an output how far event time has come. A *note* is one more row, after the
+ * epoch's other rows. It is JSON: the output's setting `note_begins`, and then
+ *
+ *     ,"watermark":EARNED,"clock":REACH,"quiet_at":MS}
+ *
+ * whose last two may be missing. The reader has a told watermark (flow/watermark.h). A note is no
+ * row of the script, so tests, forks and syncs do not see it.
+ *
+ * Owner: struct commit.
+ */
+#pragma once
+
+#include "job/epoch/times.h"
+
+struct time_note {
+    bool is_known;
+    struct watermark_note times;
+    int64_t written_ms; /**< by epoch.clock_ms, like the next */
+    int64_t moved_ms;   /**< when times.earned_ms last changed */
+};
+
+struct time_notes {
+    struct time_note last[GRAPH_OUTPUTS_MAX]; /**< by output */
+    struct time_note next[GRAPH_OUTPUTS_MAX];
+};
+
+/** A run of an epoch begins. */
+void time_notes_begin(struct time_notes *n, const struct times *t, const struct epoch *epoch);
+/** Whether an output needs a note although it has no rows. The watermarks have advanced. */
+bool time_notes_is_due(const struct time_notes *n, const struct times *t, const struct epoch *epoch,
+                       uint32_t output);
+/** Add an output's note to `rows`, after the stages. @return as rows_add */
+int time_notes_write(struct time_notes *n, const struct times *t, const struct epoch *epoch,
+                     uint32_t output, struct mill_rows *rows);
+void time_notes_committed(struct time_notes *n);

@@ -1,0 +1,128 @@
+--- What a stream holds, as the words of the option `holds` and of each line. The reader's plan
+--- depends on it, so its script must say it before any line is read.
+local calendar = require "tidemill.operators.windows.calendar"
+local inference = require "tidemill.operators.changes.inference"
+local timing = require "tidemill.api.timing"
+local units = require "tidemill.api.units"
+local window_zones = require "tidemill.api.window_zones"
+
+local M = {}
+
+---@class tidemill.Holds
+---@field keyed boolean?
+---@field timed boolean?
+---@field windowed boolean?
+---@field window table? as a window's node has it; nil if the rows have several kinds of windows
+---@field may_be_filled boolean?
+---@field for_ms number? the rows change: see operators/changes/inference.lua
+---@field has_ids boolean? several changing rows may have one key and window
+
+local show = units.format_duration
+
+---@param node table
+---@return table? window
+local function window_of(node)
+   local window, zone = timing.window_of(node), window_zones.of(node)
+   if not window or zone.problem or type(zone.place) == "function" then return nil end
+   local size = window.shown_size or window.size
+   return {
+      kind = window.shown_size and "sliding" or window.kind, size = size, slide = window.slide,
+      emit = window.emit, unit = window.unit, place = zone.place,
+      starts_at = zone.has_start and zone.starts_at or nil,
+   }
+end
+
+--- What the rows of a node are.
+---@param node table
+---@return tidemill.Holds
+function M.of(node)
+   local changes = node.changes
+   return {
+      keyed = node.keyed, timed = inference.time_of(node) ~= nil, windowed = node.windowed,
+      window = node.windowed and window_of(node) or nil, may_be_filled = node.may_be_filled,
+      for_ms = changes and changes.for_ms,
+      has_ids = changes and (changes.shares_keys or not node.keyed),
+   }
+end
+
+---@param window table?
+---@return string
+local function show_window(window)
+   if not window then return "windows" end
+   local is_calendar = window.unit and window.unit ~= "part"
+   return ("%s=%s%s%s%s%s"):format(window.unit and "calendar" or window.kind,
+      is_calendar and window.unit or show(window.size),
+      window.kind == "sliding" and "/" .. show(window.slide) or "",
+      window.place and " zone=" .. window.place or "",
+      window.starts_at and " starts_at=" .. show(window.starts_at) or "",
+      window.emit == "update" and " open" or "")
+end
+
+---@param holds tidemill.Holds
+---@return string
+function M.text(holds)
+   local words = { holds.keyed and "pairs" or "records" }
+   local function add(word) words[#words + 1] = word or nil end
+   add(holds.timed and "time")
+   add(holds.windowed and show_window(holds.window))
+   add(holds.may_be_filled and "filled")
+   add(holds.for_ms and "changes" .. (holds.for_ms < math.huge and "=" .. show(holds.for_ms) or ""))
+   add(holds.has_ids and "ids")
+   return table.concat(words, " ")
+end
+
+local PERIODS = { day = true, week = true, month = true }
+
+---@param words table<string, string>
+---@param emit string
+---@return table? window
+local function read_calendar(words, emit)
+   local unit = PERIODS[words.calendar] and words.calendar or "part"
+   local size = unit ~= "part" and 1 or units.duration(words.calendar)
+   if not size or size == 0 then return nil end
+   local window = calendar.describe(unit, size, words.zone, units.duration(words.starts_at or ""))
+   window.emit = emit
+   return window
+end
+
+---@param words table<string, string>
+---@return table? window
+local function read_window(words)
+   local emit = words.open and "update" or "final"
+   if words.calendar then return read_calendar(words, emit) end
+   local kind = words.tumbling and "tumbling" or words.sliding and "sliding" or "session"
+   local size_text, slide_text = (words[kind] or ""):match("^([^/]*)/?(.*)$")
+   local size = units.duration(size_text)
+   local slide = kind ~= "sliding" and size or units.duration(slide_text)
+   if not (size and slide and size > 0 and slide > 0) then return nil end
+   return { kind = kind, size = size, slide = slide, pane = units.common_divisor(size, slide),
+      emit = emit }
+end
+
+---@param window table
+---@return table as window_of gives it
+local function as_written(window)
+   return setmetatable({ starts_at = window.has_start and window.starts_at or false },
+      { __index = window })
+end
+
+---@param text string
+---@return tidemill.Holds? nil if no writer would say that
+function M.read(text)
+   local words = {}
+   for name, value in text:gmatch("([^ =]+)=?(%S*)") do words[name] = value end
+   local window = read_window(words)
+   local holds = {
+      keyed = words.pairs and true, timed = words.time and true,
+      windowed = (window or words.windows) and true, window = window and as_written(window),
+      may_be_filled = words.filled and true, has_ids = words.ids and true,
+      for_ms = words.changes == "" and math.huge or units.duration(words.changes or ""),
+   }
+   local is_possible = (holds.keyed or not holds.windowed)
+      and (holds.for_ms and (holds.keyed or holds.has_ids) or not (holds.for_ms or holds.has_ids))
+   if not is_possible or M.text(holds) ~= text then return nil end
+   holds.window = window
+   return holds
+end
+
+return M

@@ -1,0 +1,63 @@
+--- Keeps the changing rows that a stream brings. It is the stage of latest(), whose key is a row's
+--- key, or with ids the list of its id and its key. The id comes first, so the rows sort as they did
+--- in the job that wrote them.
+local groups = require "tidemill.api.stages.groups"
+local latest = require "tidemill.operators.changes.latest"
+local rows = require "tidemill.operators.changes.rows"
+local stages = require "tidemill.api.stages"
+
+local M = {}
+
+--- The stage takes a null for a withdrawal, so it gets this text for a row whose value is null.
+local NULL = "\0\255null"
+
+--- Write the code that makes the stage's pair of the row in hand.
+---@param w table
+---@param holds tidemill.Holds
+---@param line string code
+function M.write_pair(w, holds, line)
+   w:add("if %s == nil and not %s.withdrawn then %s = %s end", w.value, line, w.value,
+      w:constant("stands_for_null", NULL))
+   if holds.has_ids then w:add("%s = {%s.id, %s}", w.key, line, holds.keyed and w.key or "true") end
+end
+
+local HEAD = {
+   write = function(w, node)
+      rows.read_time(w, node)
+      groups.read_value(w)
+      w:add("if v == %s then v = nil end", w:constant("stands_for_null", NULL))
+      if node.keyed and node.changes.shares_keys then w:add("k = k[2]") end
+   end,
+}
+
+local VARIANT = setmetatable({}, { __index = latest })
+
+---@return table
+function VARIANT.head() return HEAD end
+
+---@param node table
+---@return table
+function VARIANT.describe(node)
+   local described = latest.describe(node)
+   described.bound = described.bound
+      and { advice = "it keeps each row of its stream: let the job that writes it withdraw old rows" }
+   return described
+end
+
+local VARIANT_WITH_IDS = setmetatable({ passes_keys = true }, { __index = VARIANT })
+
+---@param stream table of read_stream
+---@param holds tidemill.Holds
+---@return table stream
+function M.add(stream, holds)
+   local node = latest.node(stream.node)
+   node.kind, node.stage, node.title = "latest", "latest", stream.node.title
+   node.state_title, node.variant = "stream", holds.has_ids and VARIANT_WITH_IDS or VARIANT
+   node.keyed, node.orders_by_time, node.expires = holds.keyed, false, nil
+   node.is_table = node.is_table and not holds.has_ids or nil
+   node.changes = { for_ms = holds.for_ms, shares_keys = holds.has_ids }
+   if node.windowed then rows.expire_windows(node, holds.for_ms) end
+   return stages.add_node(stream, node)
+end
+
+return M
