@@ -114,21 +114,43 @@ static inline uint64_t carried_order(const struct mill_shuffle *s, uint32_t inde
     return order;
 }
 
+static inline void find_position(const struct shuffle_origin *o, const struct shuffle_feeder *f,
+                                 uint64_t order, uint32_t index, struct input_position *p)
+{
+    uint64_t origin = origin_of(o, index);
+    if (o->carried != NULL && o->carried[index].position.partition != 0) {
+        *p = o->carried[index].position;
+        p->offset = (p->offset & ~POSITION_SHARD_MASK) | (order & POSITION_SHARD_MASK);
+    } else {
+        *p = position_in_block(&o->first, origin > o->first.offset ? origin - o->first.offset : 0);
+    }
+    if (f != NULL && f->branch > 0) {
+        position_descend(p, f->branch - 1);
+    }
+}
+
 /* Find the position of a record of the running chunk. @return its order */
 static inline uint64_t locate(const struct mill_shuffle *s, uint32_t index, uint64_t origin,
                               struct input_position *p)
 {
-    const struct shuffle_origin *o = &s->origin;
-    if (o->carried != NULL && o->carried[index].position.partition != 0) {
-        *p = o->carried[index].position;
-        p->offset = (p->offset & ~POSITION_SHARD_MASK) | (s->order & POSITION_SHARD_MASK);
-    } else {
-        *p = position_in_block(&o->first, origin > o->first.offset ? origin - o->first.offset : 0);
-    }
-    if (s->feeder != NULL && s->feeder->branch > 0) {
-        position_descend(p, s->feeder->branch - 1);
-    }
-    return o->carried != NULL ? carried_order(s, index, origin) : s->order;
+    find_position(&s->origin, s->feeder, s->order, index, p);
+    return s->origin.carried != NULL ? carried_order(s, index, origin) : s->order;
+}
+
+static inline void count_repeat(struct shuffle_feeder *f, uint64_t origin, struct input_position *p)
+{
+    f->repeats = f->previous == origin + 1 ? f->repeats + 1 : 0;
+    f->previous = origin + 1;
+    position_descend(p, f->repeats);
+}
+
+struct input_position shuffle_position(const struct shuffle_origin *o, struct shuffle_feeder *f,
+                                       uint64_t order, uint32_t index)
+{
+    struct input_position p;
+    find_position(o, f, order, index, &p);
+    count_repeat(f, origin_of(o, index), &p);
+    return p;
 }
 
 void shuffle_locate(struct mill_shuffle *s, uint32_t index, struct shuffle_entry *entry)
@@ -140,9 +162,7 @@ void shuffle_locate(struct mill_shuffle *s, uint32_t index, struct shuffle_entry
         return;
     }
     entry->order = locate(s, index, entry->origin, &entry->position);
-    f->repeats = f->previous == entry->origin + 1 ? f->repeats + 1 : 0;
-    f->previous = entry->origin + 1;
-    position_descend(&entry->position, f->repeats);
+    count_repeat(f, entry->origin, &entry->position);
 }
 
 /*

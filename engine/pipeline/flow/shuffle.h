@@ -112,6 +112,10 @@ int shuffle_add(struct mill_shuffle *s, struct slice key, const struct mill_cell
  * each record that is added, as shuffle_add does. */
 void shuffle_locate(struct mill_shuffle *s, uint32_t index, struct shuffle_entry *entry);
 
+/** Returns the position that shuffle_locate would give, for a record that goes to no shuffle. */
+struct input_position shuffle_position(const struct shuffle_origin *o, struct shuffle_feeder *f,
+                                       uint64_t order, uint32_t index);
+
 /** Append an entry as it is, with its group, input, order and origin; key and value are copied.
  * Fails like shuffle_add. */
 int shuffle_add_entry(struct mill_shuffle *s, const struct shuffle_entry *given);

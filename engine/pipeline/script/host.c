@@ -37,13 +37,14 @@ static bool has_event_time(const struct graph_stage *s)
     return !s->is_by_batch && (s->event_count > 0 || settings_flag(&s->settings, "has_row_times"));
 }
 
-/* Number the segments that feed the same input of a stage. */
+/* Number the segments that feed the same input of a stage, or the same output. */
 static void number_branches(struct host *h)
 {
     const struct graph_segment *all = h->graph->segments;
     for (uint32_t i = 0; i < h->graph->segment_count; i++) {
-        for (uint32_t k = 0; k < i && all[i].terminal == TERMINAL_STAGE; k++) {
-            if (all[k].terminal == TERMINAL_STAGE && all[k].to == all[i].to &&
+        bool feeds = all[i].terminal == TERMINAL_STAGE || all[i].terminal == TERMINAL_OUTPUT;
+        for (uint32_t k = 0; k < i && feeds; k++) {
+            if (all[k].terminal == all[i].terminal && all[k].to == all[i].to &&
                 all[k].to_input == all[i].to_input) {
                 struct shuffle_feeder *before = &h->segments[k].feeder;
                 before->branch = before->branch > 0 ? before->branch : 1;
@@ -271,6 +272,8 @@ void host_set_block(struct host *h, const struct source_block *block)
 void host_set_order(struct host *h, uint64_t order)
 {
     uint64_t number = order & (((uint64_t)1 << 56) - 1);
+    h->position.order = order;
+    h->position.origin = (struct shuffle_origin){0};
     h->position.first.offset = NO_BASE;
     set_start(h, number, h->epoch.number << SHARD_BITS | number % (1 << SHARD_BITS));
     h->position.first.partition = position_partition(order >> 56, 0);
@@ -292,9 +295,10 @@ void host_set_origin(struct host *h, const struct shuffle_origin *origin)
 {
     struct input_position *first = &h->position.first;
     first->offset = first->offset == NO_BASE ? origin->base : first->offset;
+    h->position.origin = *origin;
+    h->position.origin.first = *first;
     for (uint32_t i = 0; i < h->graph->stage_count; i++) {
-        h->stages[i].shuffle.origin = *origin;
-        h->stages[i].shuffle.origin.first = *first;
+        h->stages[i].shuffle.origin = h->position.origin;
     }
 }
 

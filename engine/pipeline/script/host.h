@@ -118,7 +118,7 @@ struct host_segment {
     int function; /**< LUA_NOREF: the segment runs in C */
     int checked;  /**< its variant that can skip an element; LUA_NOREF until first needed */
     uint32_t *known_slots; /**< if it counts words in C: the slot of each word number; else NULL */
-    struct shuffle_feeder feeder; /**< if it ends at a stage */
+    struct shuffle_feeder feeder; /**< if it ends at a stage or an output */
 };
 
 /** What the shards of a stage hand on to its second pass, when the input ends. */
@@ -229,7 +229,9 @@ struct host_position {
     const struct mill_splitter *splitter; /**< of words */
     uint32_t cells_before;                /**< values of the block before this chunk */
     struct input_position first;          /**< as in struct shuffle_origin */
-    int64_t inner_us;                     /**< time of segments inside the running segment */
+    struct shuffle_origin origin;         /**< as the shuffles have it, like the next */
+    uint64_t order;
+    int64_t inner_us; /**< time of segments inside the running segment */
 };
 
 /** What went wrong, for the code that runs the task or the epoch again. */

@@ -17,6 +17,7 @@
 ---     row_readers  the functions and names of fields with which that function reads a row, if it
 ---                only writes it besides (compile/edits.lua). Other entries are passed over
 ---     needs_pairs  the option that does not work with records, for the message
+---     prepare    gets the stream, and returns the one that the output is to read
 ---     follow     is called with the node whose rows the output gets, and the job's nodes
 ---     columns    if its target has columns: a tidemill.Columns (compile/columns.lua)
 ---     wants_time  the function of make_writer reads the row's event time (row_time.lua)
@@ -74,9 +75,10 @@ function M.install(Stream, add)
          end
          node.kind, node.output = name, true
          node.given_functions = add_functions({}, { ... }, OPTIONS_DEPTH)
-         if node.follow then node.follow(self.node, self.job.nodes) end
-         local stream = add(self, node)
-         if node.wants_time then row_time.keep(node, self.node) end
+         local rows = node.prepare and node.prepare(self) or self
+         if node.follow then node.follow(rows.node, self.job.nodes) end
+         local stream = add(rows, node)
+         if node.wants_time then row_time.keep(node, rows.node) end
          return stream
       end
    end

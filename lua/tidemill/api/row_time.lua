@@ -7,6 +7,9 @@ local M = {}
 
 M.cell = ffi.new("double[1]", 0 / 0)
 
+--- For an output that `tells_of` time: the number of the row's record in the running chunk.
+M.origin = ffi.new("uint32_t[1]")
+
 --- Have the stages before an output pass the times on.
 ---@param node table the output, whose input may be a stage that the script does not see
 ---@param stream table the node before that stage
@@ -25,6 +28,7 @@ function M.write(w, node)
       time = ("%s > 0 and %s or 0 / 0"):format(time, time)
    end
    w:add("%s[0] = %s", w:constant("row_time", M.cell), time)
+   if node.tells_of then w:add("%s[0] = %s", w:constant("row_origin", M.origin), w.origin) end
 end
 
 ---@return number? ms nil if the row has none

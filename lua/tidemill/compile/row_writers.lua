@@ -128,6 +128,7 @@ local function find_writer(linker, node, what, rows)
          text = text, json = writers.json, json_pair = writers.json_pair,
          text_pair = writers.text_pair, has_slices = what.has_slices, deletes = what.deletes,
          rows_value = writers.rows, rows_pair = writers.rows_pair, input = node.input,
+         control = linker.control,
       }
    end
    local format = linker.host.format or node.format

@@ -179,5 +179,6 @@ static void end_fed_input(void)
 }
 
 const struct model fed_model = {
-    open_fed, feed_and_kill, end_fed_input, count_events, read_rows, find_missing, .must_rest = true,
+    open_fed,  feed_and_kill, end_fed_input,     count_events,
+    read_rows, find_missing,  .must_rest = true,
 };

@@ -105,18 +105,19 @@ local function run_in_one_batch(case)
    return read_rows(case)
 end
 
---- Give a reader the files of its writer, in their order, up to those of a round.
-local function pass_parts(case, machine, number)
+--- Give a reader the files of its writer in their order, until it has so many.
+local function pass_parts(case, count)
    local parts = case.parts
-   while parts.passed < math.floor(#parts * (number + 1) / (#case.rounds + 1) + 0.5) do
+   while parts.passed < count do
       parts.passed = parts.passed + 1
-      local lane = { folder = machine .. "/a", age_ms = 0 }
+      local lane = { folder = case.machine .. "/a", age_ms = 0 }
       writers.put(lane, ("part-%06d.json"):format(parts.passed), parts[parts.passed], "wb")
    end
 end
 
 local function write_round(case, lanes, number)
-   if case.parts then pass_parts(case, case.machine, number) end
+   -- The last file tells that the input has ended, which a live reader takes for time that has passed.
+   if case.parts then pass_parts(case, (#case.parts - 1) * (number + 1) / (#case.rounds + 1)) end
    for _, lane in ipairs(lanes) do
       local lines = case.parts and lane.source == "a" and {} or lines_of(case, lane, number)
       if lines[1] then
@@ -176,6 +177,7 @@ local function run_live(whole, half)
    if whole.body:find("ttl") and not case.parts then
       writers[lanes[1].way](lanes[1], { heartbeat(lanes[1]) })
    end
+   if case.parts then pass_parts(case, #case.parts) end
    world.start(true) -- it reads the rest, and closes all windows
 end
 

@@ -26,6 +26,7 @@ local CODE = format_kinds.code("formats")
 
 ---@class tidemill.Envelope
 ---@field name string
+---@field prepare fun(stream: table): table adds the steps that the output needs before it
 ---@field follow fun(node: table, input: table) completes the output's node, for its stream
 ---@field writers fun(tools: table): tidemill.EnvelopeWriters
 
@@ -105,7 +106,7 @@ end
 ---@return table node
 function M.use_envelope(node, envelope, make_writer)
    if not envelope then return node end
-   node.detail, node.row_readers = envelope.name, nil
+   node.detail, node.row_readers, node.prepare = envelope.name, nil, envelope.prepare
    node.settings.envelope = envelope.name
    function node.follow(input) envelope.follow(node, input) end
    function node.make_writer(tools) return make_writer(envelope.writers(tools), tools) end

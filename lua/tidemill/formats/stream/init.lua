@@ -2,7 +2,9 @@ local PAGE = "formats/stream.md"
 
 return {
    summary = "Carries a stream whole from one job to another, through a folder or a topic.",
-   needs = { "formats/json", "operators/changes", "operators/windows" },
+   needs = {
+      "formats/json", "operators/changes", "operators/whole_batches", "operators/windows",
+   },
    kinds = { row_view = { "stream" } },
    code = { formats = "format" },
    formats = { stream = { order = 15, group = "stream_input" } },

@@ -5,6 +5,7 @@ local abi = require "tidemill.abi"
 local event_time = require "tidemill.api.operators.event_time"
 local holds_of = require "tidemill.formats.stream.holds"
 local options = require "tidemill.api.options"
+local places = require "tidemill.formats.stream.places"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
 local stream_rows = require "tidemill.formats.stream.rows"
@@ -62,7 +63,7 @@ local function make(linker, node)
    local text, stop, new_record = node.holds_text, linker.host.stop, views.reader()
    local event = node.event
       and ffi.cast("struct mill_event *", linker.host.events[linker.plan.event_of[node]])
-   local made = {}
+   local made = { place = places.are_in(node.stream_holds) and places.taker(linker.control) }
 
    --- @return boolean whether the line is a note, and no row
    function made.check(line)
@@ -133,6 +134,7 @@ local function write(w, node)
    w:skip_if(node, ("%s(%s)"):format(made "check", line))
    if holds.keyed then w:add("%s = %s(%s)", k, w:constant("read_key", read_key), line) end
    w:add("%s = %s(%s) %s", v, made "value", line, w.keyed and "end" or "")
+   if places.are_in(holds) then w:add("%s(%s, %s)", made "place", line, w.origin) end
    if node.keyed then w:set_pair(k, v) else w:set_record(v) end
    w.new_view, w.own_view = nil, nil
    write_time(w, node, line)

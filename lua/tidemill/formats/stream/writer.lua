@@ -2,7 +2,9 @@
 local abi = require "tidemill.abi"
 local holds_of = require "tidemill.formats.stream.holds"
 local inference = require "tidemill.operators.changes.inference"
+local inputs = require "tidemill.api.inputs"
 local options = require "tidemill.api.options"
+local places = require "tidemill.formats.stream.places"
 local records = require "tidemill.values.records"
 local row_time = require "tidemill.api.row_time"
 local shown = require "tidemill.operators.changes.shown"
@@ -56,6 +58,7 @@ end
 local function make_writers(holds, tools)
    local begins, add_name, time = beginning(holds), name_writer(holds), row_time.cell
    local has_time = holds.timed and not holds.windowed
+   local control, origin = places.are_in(holds) and tools.control, row_time.origin
    local deletes, has_nulls = tools.deletes, tools.input.nulls_from ~= nil
    local writers = {}
    function writers.withdraws(v) return deletes or has_nulls and v == nil end
@@ -69,6 +72,10 @@ local function make_writers(holds, tools)
       if has_time then
          add_text(b, ',"time":')
          C.mill_json_number(b, time[0] == time[0] and time[0] or 0)
+      end
+      if control then
+         add_text(b, ',"place":')
+         places.add(control, origin[0], b)
       end
       if filled then add_text(b, ',"filled":true') end
       add_text(b, ',"value":')
@@ -120,6 +127,20 @@ local function refuse_time()
       .. "the time in a field, and give the reader its own event_time"
 end
 
+--- A stage gives its records key by key, and a union branch by branch. The next step would get them
+--- in the order of the input, so the lines must have that order.
+---@param what string
+---@param stream table
+---@return table stream
+local function in_order(what, stream)
+   local node = stream.node
+   local is_sorted = not (inputs.find(node, "stage")[1] or inputs.find(node, "inputs")[1])
+   if is_sorted or node.changes or node.windowed then return stream end
+   local sorted = stream:repartition(1)
+   sorted.node.title, sorted.node.is_optional = what, true
+   return sorted
+end
+
 local REFUSED = { "key", "headers", "time", "partition_by", "columns" }
 
 --- The format's function `envelope`.
@@ -136,6 +157,7 @@ function M.envelope(what, checked)
    local holds ---@type tidemill.Holds
    local envelope = { name = "stream" }
    function envelope.writers(tools) return make_writers(holds, tools) end
+   function envelope.prepare(stream) return in_order(what, stream) end
    function envelope.follow(node, input)
       holds = holds_of.of(input)
       if input.changes then check_changes(what, input) end
