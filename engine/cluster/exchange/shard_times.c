@@ -1,5 +1,6 @@
 #include "cluster/exchange/shard_times.h"
 
+#include "base/min_max.h"
 #include "base/text.h"
 #include "job/epoch/silence.h"
 #include "pipeline/source/source_cluster.h"
@@ -80,9 +81,10 @@ void shard_times_commit_into(const struct job *job, uint32_t event, const struct
         if (s != NULL) {
             char note[WATERMARK_PARTITION_BYTES];
             OWNED char *name = shard_times_name_note(job, event, s->index, at.topic, at.number);
-            watermark_partition_encode(p, note); /* all versions read the short form */
-            shard_note_put(batch, at.shard, name,
-                           (struct slice){note, WATERMARK_PARTITION_SHORT_BYTES});
+            /* All versions read the short form, but it lacks the reach that a note has told. */
+            size_t size = w->options.is_told ? sizeof note : WATERMARK_PARTITION_SHORT_BYTES;
+            watermark_partition_encode(p, note);
+            shard_note_put(batch, at.shard, name, (struct slice){note, size});
         }
     }
 }
@@ -167,7 +169,8 @@ static void follow_clock(const struct job *job, const struct watermark_exchange 
         }
     }
     if (w->next.runs_alone || reach_ms > from_ms) {
-        watermark_step(w, watermark_exchange_furthest(x, event));
+        int64_t furthest_ms = watermark_exchange_furthest(x, event);
+        watermark_step(w, w->options.is_told ? min_i64(furthest_ms, reach_ms) : furthest_ms);
     }
 }
 

@@ -150,20 +150,6 @@ static bool is_due(const struct commit *c, uint32_t output)
     return times_is_due(&c->times, c->job->graph->outputs[output].every_ms);
 }
 
-/* @return how many rows it has added */
-static uint64_t add_note(struct commit *c, const struct epoch *epoch, uint32_t output,
-                         struct mill_rows *note, struct rows_reader *reader)
-{
-    bool follows_rows = reader->row_count > 0 && c->job->graph->outputs[output].event_count > 0;
-    if (!follows_rows && !time_notes_is_due(&c->time_notes, &c->times, epoch, output)) {
-        return 0;
-    }
-    int rc = time_notes_write(&c->time_notes, &c->times, epoch, output, note);
-    check(rc == 0);
-    rows_reader_append(reader, note);
-    return 1;
-}
-
 static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t output)
 {
     struct output_epoch of = {
@@ -176,11 +162,13 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
         .misfits = &c->misfits.sink,
     };
     struct buffer *manifest = &c->manifests[output];
-    struct mill_rows note;
     OWNED_ROWS_READER reader = {0};
     commit_open_rows(c, output, &reader);
-    rows_init(&note, c->job->outputs[output]->ops->framing, NULL, MIB);
-    uint64_t note_count = add_note(c, epoch, output, &note, &reader);
+    uint64_t row_count = reader.row_count;
+    struct noted_rows noted = {.reader = &reader};
+    rows_init(&noted.before, c->job->outputs[output]->ops->framing, NULL, MIB);
+    rows_init(&noted.after, c->job->outputs[output]->ops->framing, NULL, MIB);
+    time_notes_add(&c->time_notes, &c->times, epoch, output, &noted);
     if (output == c->job->graph->dead_letters) { /* it comes after the script's outputs */
         rows_reader_append(&reader, &c->misfits.letters);
     }
@@ -192,9 +180,10 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
     if (output == c->job->graph->dead_letters) {
         c->totals.dead_bytes = reader.byte_count;
     } else if (c->job->graph->outputs[output].operator_id != 0) { /* not the engine's own */
-        c->totals.rows += reader.row_count - note_count;
+        c->totals.rows += row_count;
     }
-    rows_deinit(&note);
+    rows_deinit(&noted.before);
+    rows_deinit(&noted.after);
     return rc;
 }
 

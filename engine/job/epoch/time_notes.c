@@ -2,7 +2,9 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/min_max.h"
+#include "base/text.h"
 #include "pipeline/output/output.h"
 
 /* In a silence, the time between two notes is this part of its length, within these bounds. */
@@ -11,6 +13,9 @@
 #define PAUSE_MS_MAX (WATERMARK_AHEAD_MS / 2)
 
 #define NOTE_BYTES_MAX (4 * KIB)
+
+#define LOADING ",\"loading\":true"
+#define LOADED  ",\"loading\":false"
 
 static int64_t lower(int64_t ms, const struct graph_output *o)
 {
@@ -31,6 +36,25 @@ static struct watermark_note note_of(const struct times *t, const struct epoch *
     return note;
 }
 
+static bool is_loading(const struct catch_up *sources, const struct graph_output *o)
+{
+    bool is = false;
+    for (uint32_t i = 0; i < o->table_source_count; i++) {
+        is = is || sources[o->table_sources[i]].lag.is_loading;
+    }
+    return is;
+}
+
+/* A table that is empty gets no note, since a reader may wait for the first line of its stream. */
+static bool has_loaded(const struct lags *l, const struct graph_output *o)
+{
+    bool has_rows = false;
+    for (uint32_t i = 0; i < o->table_source_count; i++) {
+        has_rows = has_rows || !l->next[o->table_sources[i]].lag.is_empty;
+    }
+    return has_rows && is_loading(l->now, o) && !is_loading(l->next, o);
+}
+
 void time_notes_begin(struct time_notes *n, const struct times *t, const struct epoch *epoch)
 {
     const struct graph *g = t->job->graph;
@@ -48,6 +72,9 @@ bool time_notes_is_due(const struct time_notes *n, const struct times *t, const 
 {
     const struct graph_output *o = &t->job->graph->outputs[output];
     const struct time_note *last = &n->last[output];
+    if (has_loaded(&t->lags, o)) {
+        return true;
+    }
     if (o->event_count == 0) {
         return false;
     }
@@ -69,28 +96,56 @@ static void add_time(struct buffer *text, const char *name, int64_t ms)
     }
 }
 
-int time_notes_write(struct time_notes *n, const struct times *t, const struct epoch *epoch,
-                     uint32_t output, struct mill_rows *rows)
+static void add_times(struct buffer *text, struct time_note *next, struct watermark_note now,
+                      int64_t clock_ms)
+{
+    next->moved_ms = now.earned_ms == next->times.earned_ms ? next->moved_ms : clock_ms;
+    next->written_ms = clock_ms;
+    next->times = now;
+    add_time(text, "watermark", max_i64(now.earned_ms, 0));
+    add_time(text, "clock", now.reach_ms > now.earned_ms ? now.reach_ms : WATERMARK_NONE);
+    add_time(text, "quiet_at", now.quiet_at_ms);
+}
+
+static void write_note(const struct output *o, struct slice members, struct mill_rows *rows)
+{
+    OWNED char *text = text_format("%s%.*s}", settings_text(&o->graph->settings, "note_begins"),
+                                   (int)members.size, members.data);
+    struct slice note = slice_of(text);
+    OWNED_BUFFER row = {.max = 2 * NOTE_BYTES_MAX};
+    if (o->ops->wrap_note != NULL) {
+        o->ops->wrap_note(note, &row);
+        note = buffer_slice(&row);
+    }
+    int rc = rows_add(rows, note.data, note.size);
+    check(rc == 0);
+}
+
+void time_notes_add(struct time_notes *n, const struct times *t, const struct epoch *epoch,
+                    uint32_t output, struct noted_rows *rows)
 {
     const struct output *o = t->job->outputs[output];
-    struct time_note *next = &n->next[output];
-    struct watermark_note now = note_of(t, epoch, o->graph);
-    next->moved_ms = now.earned_ms == next->times.earned_ms ? next->moved_ms : epoch->clock_ms;
-    next->written_ms = epoch->clock_ms;
-    next->times = now;
-    OWNED_BUFFER text = {.max = NOTE_BYTES_MAX};
-    (void)!buffer_printf(&text, "%s,\"watermark\":%" PRId64,
-                         settings_text(&o->graph->settings, "note_begins"),
-                         max_i64(now.earned_ms, 0));
-    add_time(&text, "clock", now.reach_ms > now.earned_ms ? now.reach_ms : WATERMARK_NONE);
-    add_time(&text, "quiet_at", now.quiet_at_ms);
-    (void)!buffer_append_byte(&text, '}');
-    if (o->ops->wrap_note == NULL) {
-        return rows_add(rows, text.data, text.size);
+    const struct graph_output *g = o->graph;
+    bool has_rows = rows->reader->row_count > 0, stays_loading = is_loading(t->lags.next, g);
+    bool is_announced = has_rows && (stays_loading || is_loading(t->lags.now, g));
+    if (is_announced) {
+        write_note(o, slice_of(LOADING), &rows->before);
+        rows_reader_lead(rows->reader, &rows->before);
     }
-    OWNED_BUFFER row = {.max = 2 * NOTE_BYTES_MAX};
-    o->ops->wrap_note(buffer_slice(&text), &row);
-    return rows_add(rows, row.data, row.size);
+    bool follows_rows = g->event_count > 0 ? has_rows : is_announced && !stays_loading;
+    if (!follows_rows && !time_notes_is_due(n, t, epoch, output)) {
+        return;
+    }
+    OWNED_BUFFER members = {.max = NOTE_BYTES_MAX};
+    if (g->event_count > 0) {
+        add_times(&members, &n->next[output], note_of(t, epoch, g), epoch->clock_ms);
+    }
+    (void)!buffer_printf(&members, "%s",
+                         stays_loading        ? LOADING
+                         : g->event_count > 0 ? ""
+                                              : LOADED);
+    write_note(o, buffer_slice(&members), &rows->after);
+    rows_reader_append(rows->reader, &rows->after);
 }
 
 void time_notes_committed(struct time_notes *n)

@@ -1,11 +1,12 @@
 /*
- * Tells the reader of an output how far event time has come. A *note* is one more row, after the
- * epoch's other rows. It is JSON: the output's setting `note_begins`, and then
+ * Tells the reader of an output how far event time has come, and whether the first rows of a table
+ * are still coming. A *note* is one more row, after the epoch's other rows. It is JSON: the
+ * output's setting `note_begins`, and then some of
  *
- *     ,"watermark":EARNED,"clock":REACH,"quiet_at":MS}
+ *     ,"watermark":EARNED,"clock":REACH,"quiet_at":MS,"loading":BOOLEAN}
  *
- * whose last two may be missing. The reader has a told watermark (flow/watermark.h). A note is no
- * row of the script, so tests, forks and syncs do not see it.
+ * The reader has a told watermark (flow/watermark.h), and marks its table (table_marks.h). A note
+ * is no row of the script, so tests, forks and syncs do not see it.
  *
  * Owner: struct commit.
  */
@@ -25,12 +26,18 @@ struct time_notes {
     struct time_note next[GRAPH_OUTPUTS_MAX];
 };
 
+struct noted_rows {
+    struct rows_reader *reader;
+    struct mill_rows before; /**< empty, with the output's framing, like the next */
+    struct mill_rows after;
+};
+
 /** A run of an epoch begins. */
 void time_notes_begin(struct time_notes *n, const struct times *t, const struct epoch *epoch);
-/** Whether an output needs a note although it has no rows. The watermarks have advanced. */
+/** Whether an output needs a note although it has no rows. Watermarks and lags have advanced. */
 bool time_notes_is_due(const struct time_notes *n, const struct times *t, const struct epoch *epoch,
                        uint32_t output);
-/** Add an output's note to `rows`, after the stages. @return as rows_add */
-int time_notes_write(struct time_notes *n, const struct times *t, const struct epoch *epoch,
-                     uint32_t output, struct mill_rows *rows);
+/** Put an output's notes around its rows, after the stages. */
+void time_notes_add(struct time_notes *n, const struct times *t, const struct epoch *epoch,
+                    uint32_t output, struct noted_rows *rows);
 void time_notes_committed(struct time_notes *n);

@@ -310,6 +310,8 @@ struct graph_output {
     struct settings settings; /**< options of this kind of output */
     uint32_t *events; /**< the event times that it tells its reader of (epoch/time_notes.h) */
     uint32_t event_count;
+    uint32_t *table_sources; /**< likewise, the sources of whose loading it tells */
+    uint32_t table_source_count;
     int64_t behind_ms; /**< as graph_stage.behind_ms */
     /** Which of its rows can still change (output/sync/sync_notes.h); empty: it gets events. */
     struct settings current;

@@ -204,6 +204,15 @@ void rows_reader_append(struct rows_reader *r, const struct mill_rows *rows)
     }
 }
 
+void rows_reader_lead(struct rows_reader *r, const struct mill_rows *row)
+{
+    check(row->extent_count == 1 && r->at == 0);
+    rows_reader_append(r, row);
+    struct rows_extent_ref added = r->extents[r->extent_count - 1];
+    memmove(r->extents + 1, r->extents, (r->extent_count - 1) * sizeof *r->extents);
+    r->extents[0] = added;
+}
+
 void rows_reader_open(struct rows_reader *r, struct mill_rows *const *rows, uint32_t count)
 {
     *r = (struct rows_reader){.extents = memory_alloc(sizeof *r->extents)};

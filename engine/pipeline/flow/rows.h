@@ -104,6 +104,8 @@ struct rows_reader {
 void rows_reader_open(struct rows_reader *r, struct mill_rows *const *rows, uint32_t count);
 /** Appends more rows. Call it before reading. @param rows borrowed, as in rows_reader_open */
 void rows_reader_append(struct rows_reader *r, const struct mill_rows *rows);
+/** Likewise, but a single row comes before the others. */
+void rows_reader_lead(struct rows_reader *r, const struct mill_rows *row);
 /** Skips the first extents until at most `bytes_max` bytes remain. Call it before reading. */
 void rows_reader_limit(struct rows_reader *r, uint64_t bytes_max);
 /** Restarts the reader, which now skips the gaps. @param gaps  in order; borrowed */

@@ -516,6 +516,7 @@ static void read_output(lua_State *L, struct arena *arena, void *element)
     o->has_current_rows = values_flag(L, -1, "has_current_rows");
     o->every_ms = (int64_t)get_number(L, "every");
     o->events = read_indexes(L, "events", arena, &o->event_count);
+    o->table_sources = read_indexes(L, "table_sources", arena, &o->table_source_count);
     o->behind_ms = (int64_t)get_number(L, "behind");
     o->settings = plan_read_settings(L, arena);
     lua_getfield(L, -1, "current");

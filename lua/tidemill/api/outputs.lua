@@ -21,7 +21,9 @@
 ---     follow     is called with the node whose rows the output gets, and the job's nodes
 ---     columns    if its target has columns: a tidemill.Columns (compile/columns.lua)
 ---     wants_time  the function of make_writer reads the row's event time (row_time.lua)
+---     explained  what `tidemill explain` adds to its kind
 ---     tells_of   the node of whose event time it tells its reader (engine/job/epoch/time_notes.h)
+---     tells_loading  it also tells while the first rows of a table before it are coming
 ---     takes_slices  the function of make_writer can take the bytes of a source instead of strings
 ---
 --- For changing rows:

@@ -96,13 +96,14 @@ local function check_own_rules(node, cluster)
    if reason then refuse(node, "%s", reason) end
 end
 
-local function check_source(node, cluster)
-   local can = rooms.can(node.kind)
-   if can.in_cluster ~= "direct" then
+--- A room's code for "cluster_feeding" has `show(plan, source)`, which gives the lines to write.
+local function check_source(node, plan)
+   if rooms.can(node.kind).in_cluster ~= "direct" then
+      local feeding = rooms.code("cluster_feeding")[1]
       refuse(node, "instances can share only job:kafka; let another job copy this input into a "
-         .. "topic%s", can.in_cluster_instead and "; " .. can.in_cluster_instead or "")
+         .. "topic%s", feeding and "." .. feeding.show(plan, node) or "")
    end
-   check_own_rules(node, cluster)
+   check_own_rules(node, plan.cluster)
 end
 
 --- Whether the rows of an output go through a topic (engine/cluster/forward).
@@ -152,7 +153,7 @@ end
 
 --- Raise an error unless a plan can run in its cluster. Warnings go into the plan's notes.
 function M.check(plan)
-   for _, source in ipairs(plan.sources) do check_source(source.node, plan.cluster) end
+   for _, source in ipairs(plan.sources) do check_source(source.node, plan) end
    for _, stage in ipairs(plan.stages) do check_stage(stage.node) end
    for _, output in ipairs(plan.outputs) do check_output(output.node, plan.cluster) end
    check_same_keys(plan)

@@ -218,8 +218,12 @@ local function describe_outputs(plan)
    for i, output in ipairs(plan.outputs) do
       local node, events = output.node, {}
       local timed = node.tells_of or {}
-      for k, event in ipairs(timed.event or timed.row_time or {}) do events[k] = plan.event_of[event] end
+      for k, event in ipairs(timed.event or timed.row_time or {}) do
+         events[k] = plan.event_of[event]
+      end
+      local tells_loading = node.tells_loading and not plan.cluster
       list[i] = {
+         table_sources = tells_loading and graph.sources_of(plan.source_of, node) or {},
          events = events, behind = timing.behind_of { event = events[1], input = node.tells_of },
          kind = node.runs_as or node.kind, label = graph.label(node), operator = node.id,
          format = node.format, target = node.target, detail = node.detail or node.format,

@@ -34,7 +34,10 @@ end
 local function end_text(plan, segment)
    local t = segment.terminal
    if t.kind == "stage" then return ("stage %d: %s"):format(t.to, stage_text(plan.stages[t.to])) end
-   if t.kind == "output" then return plan.outputs[t.to].node.kind end
+   if t.kind == "output" then
+      local node = plan.outputs[t.to].node
+      return node.explained and ("%s, %s"):format(node.kind, node.explained) or node.kind
+   end
    if t.kind == "state" then return "its state" end
    return ("tee %d"):format(t.to)
 end

@@ -78,7 +78,6 @@ return {
                takes_snapshots = true,
                delivery_note = "A transaction is never split over batches.",
                cannot_join_lines = "it gives rows",
-               in_cluster_instead = "read that with the option key, and :latest()",
             },
          },
       },

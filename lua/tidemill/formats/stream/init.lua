@@ -6,7 +6,7 @@ return {
       "formats/json", "operators/changes", "operators/whole_batches", "operators/windows",
    },
    kinds = { row_view = { "stream" } },
-   code = { formats = "format" },
+   code = { formats = "format", cluster_feeding = "feeding" },
    formats = { stream = { order = 15, group = "stream_input" } },
    groups = {
       stream_input = {

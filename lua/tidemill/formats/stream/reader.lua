@@ -64,11 +64,15 @@ local function make(linker, node)
    local event = node.event
       and ffi.cast("struct mill_event *", linker.host.events[linker.plan.event_of[node]])
    local made = { place = places.are_in(node.stream_holds) and places.taker(linker.control) }
+   local mark = stream_rows.marker(linker, node)
 
    --- @return boolean whether the line is a note, and no row
    function made.check(line)
       if line.holds ~= text or line.stream ~= VERSION then refuse(line, node, stop) end
-      if not event or cell_of(line, "watermark").kind == EMPTY then return false end
+      local has_time = event and cell_of(line, "watermark").kind ~= EMPTY
+      if not has_time and cell_of(line, "loading").kind == EMPTY then return false end
+      mark(line.loading == true)
+      if not has_time then return true end
       local earned = check_time(line.watermark, "watermark")
       local reach, quiet_at = check_time(line.clock or -1, "clock"),
          check_time(line.quiet_at or -1, "quiet_at")

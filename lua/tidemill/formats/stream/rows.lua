@@ -1,6 +1,7 @@
 --- Keeps the changing rows that a stream brings. It is the stage of latest(), whose key is a row's
 --- key, or with ids the list of its id and its key. The id comes first, so the rows sort as they did
 --- in the job that wrote them.
+local ffi = require "ffi"
 local groups = require "tidemill.api.stages.groups"
 local latest = require "tidemill.operators.changes.latest"
 local rows = require "tidemill.operators.changes.rows"
@@ -19,6 +20,20 @@ function M.write_pair(w, holds, line)
    w:add("if %s == nil and not %s.withdrawn then %s = %s end", w.value, line, w.value,
       w:constant("stands_for_null", NULL))
    if holds.has_ids then w:add("%s = {%s.id, %s}", w.key, line, holds.keyed and w.key or "true") end
+end
+
+local BEGUN, SETTLED = 2, 4 -- enum mill_table_mark
+
+--- Makes the function that takes what a note says of the writer's tables. Joins and alerts wait for
+--- their first rows (engine/job/epoch/table_marks.h).
+---@param linker table
+---@param reader table the node of read_stream
+---@return fun(is_loading: boolean)
+function M.marker(linker, reader)
+   local stage = linker.plan.stage_of[reader.kept_by]
+   if not stage then return function() end end
+   local noted = ffi.cast("uint32_t *", linker.host.table_marks[stage])
+   return function(is_loading) noted[0] = math.max(noted[0], is_loading and BEGUN or SETTLED) end
 end
 
 local HEAD = {
@@ -41,10 +56,14 @@ function VARIANT.describe(node)
    local described = latest.describe(node)
    described.bound = described.bound
       and { advice = "it keeps each row of its stream: let the job that writes it withdraw old rows" }
+   described.settings.marked_table = not node.windowed and "" or nil
    return described
 end
 
 local VARIANT_WITH_IDS = setmetatable({ passes_keys = true }, { __index = VARIANT })
+
+local HISTORY_ADVICE = "Move the join into the job that writes the stream. Or let that job write the "
+   .. "events, and put latest() or debezium() here"
 
 ---@param stream table of read_stream
 ---@param holds tidemill.Holds
@@ -52,6 +71,7 @@ local VARIANT_WITH_IDS = setmetatable({ passes_keys = true }, { __index = VARIAN
 function M.add(stream, holds)
    local node = latest.node(stream.node)
    node.kind, node.stage, node.title = "latest", "latest", stream.node.title
+   stream.node.kept_by, node.history_advice = node, HISTORY_ADVICE
    node.state_title, node.variant = "stream", holds.has_ids and VARIANT_WITH_IDS or VARIANT
    node.keyed, node.orders_by_time, node.expires = holds.keyed, false, nil
    node.is_table = node.is_table and not holds.has_ids or nil

@@ -57,7 +57,9 @@ local RUNNING_WAY = "For a result as of each record, compute it with map_with_st
 ---@param node table a stage whose rows change, and that has no history
 ---@return string
 local function way_on(node)
-   if node.windowed then
+   if node.history_advice then
+      return node.history_advice
+   elseif node.windowed then
       return "Join the final results: leave out emit = \"update\", correct_for and latest()"
    elseif node.inputs then
       return "Give each of its tables a join_latest of its own, one after the other"
