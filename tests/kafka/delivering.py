@@ -19,7 +19,8 @@ from instances import WORDS, Counting
 SCRIPT = """local mill = require "tidemill"
 local brokers = "{address}"
 local cluster = {{ brokers = brokers, session_timeout = "6s", {cluster} }}
-local job = mill.job("{name}", {{ batch = "200ms", workers = 1, cluster = {is_cluster} }})
+local job = mill.job("{name}", {{ batch = "200ms", workers = 1, cluster = {is_cluster},
+   {options} }})
 local all = job:kafka {{ brokers = brokers, topics = "{name}" }}:named("words")
    :map_to_pair(function(line) return line:match("^(%S+) ?(.*)") end)
    :map_with_state(function(word, order, state)
@@ -40,9 +41,10 @@ return job
 
 
 class Delivering(Counting):
-    def __init__(self, place, outputs, is_cluster="cluster", env=None):
+    def __init__(self, place, outputs, is_cluster="cluster", env=None, options=""):
         self.totals, self.env = {}, env or {}
-        super().__init__(place, broker.shared(), more=outputs, is_cluster=is_cluster)
+        super().__init__(place, broker.shared(), more=outputs, is_cluster=is_cluster,
+                         options=options)
 
     def write(self, **parts):
         self.parts.update(parts)

@@ -6,13 +6,15 @@
 #include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/log.h"
+#include "base/min_max.h"
 #include "cluster/forward/backlog_count.h"
 #include "pipeline/output/row_view.h"
 
 #define ROUND_BYTES     (16 * MIB) /* of messages that are gathered before they are sent */
 #define MESSAGE_COST    (4 * KIB)  /* added to each message's size, to limit their number */
 #define FILE_BYTES_MAX  (LIMIT_BACKLOG_BYTES / 4)
-#define QUIET_FAILURES  3 /* a race of instances for a mark or a new table is not an outage */
+#define QUIET_FAILURES  3  /* a race of instances for a mark or a new table is not an outage */
+#define QUIET_WATCHES   10 /* about half a minute, for another instance to send the next rows */
 #define REST_MS_MIN     50
 #define REST_MS_MAX     6400
 #define LOOK_US         200000  /* the ends of transactions arrive without a ring */
@@ -139,7 +141,7 @@ static void fail(struct delivery *d, uint32_t shards, const struct error *e)
     if (d->resting == 0 && !*d->spec.destination.is_stopped) {
         uint32_t rest_ms = backoff_ms(REST_MS_MIN, REST_MS_MAX, d->failures++, backoff_random());
         d->retry_us = clock_elapsed_us() + (int64_t)rest_ms * 1000;
-        if (d->failures > QUIET_FAILURES) {
+        if (d->failures > (d->spec.destination.only_watches ? QUIET_WATCHES : QUIET_FAILURES)) {
             report_failure(d, e);
         }
     }
@@ -202,13 +204,15 @@ static int read_marks(struct delivery *d, uint32_t shards, struct error *e)
 }
 
 /* Each machine may have a folder or a file of that name. So an unused target is claimed only when
- * the first rows come. The other machines then see that their target lacks the mark. */
+ * the first rows come. The other machines then see that their target lacks the mark. And only the
+ * writer claims it, since a connector in Lua cannot swap a mark atomically. */
 static int check_home(struct delivery *d, struct error *e)
 {
     uint32_t home = d->route->home;
     enum mark_verdict verdict = destination_judge(&d->target, home, range_of(d, home));
     if (verdict == MARK_UNUSED) {
-        bool is_early = d->route->shards != SHARDS_ALL && d->target.marks[home].store_id == 0;
+        bool is_early = d->route->shards != SHARDS_ALL && (d->target.marks[home].store_id == 0 ||
+                                                           !shards_have(wanted_shards(d), home));
         return is_early ? 0 : destination_claim(&d->target, home, range_of(d, home), e);
     }
     return verdict == MARK_GOOD ? 0 : resolve(d, home, verdict, e);
@@ -413,10 +417,21 @@ static int take_message(struct delivery *d, const rd_kafka_message_t *m, struct 
                          : "the message is damaged");
 }
 
+/* Rows that the target has put off stay in memory. */
+static uint64_t held_bytes(const struct delivery *d)
+{
+    return d->target.progress.loaded_bytes + (uint64_t)d->target.progress.loaded * MESSAGE_COST;
+}
+
+static bool holds_all(const struct delivery *d)
+{
+    return held_bytes(d) >= ROUND_BYTES;
+}
+
 /* @return 1: the round is full; 0: there is no more for now; or an error */
 static int gather(struct delivery *d, struct error *e)
 {
-    uint64_t bytes = 0;
+    uint64_t bytes = held_bytes(d);
     FOR_EACH_SHARD (shard, d->route->is_files ? 0 : d->reading) {
         bytes += d->batches[shard].load.bytes + d->batches[shard].load.messages * MESSAGE_COST;
     }
@@ -449,11 +464,13 @@ static bool is_due(const struct delivery *d, uint32_t shard, bool is_full)
 static void review_shard(struct delivery *d, uint32_t shard, bool is_full)
 {
     struct error e;
+    bool has_rows = d->batches[shard].load.messages > 0 ||
+                    progress_is_due(&d->target.progress, clock_elapsed_us());
     if (shards_have(d->unproven, shard)) {
         if (has_reached(d, shard, d->ends) && diverge(d, shard, &e) != 0) {
             fail(d, 1u << shard, &e);
         }
-    } else if (d->batches[shard].load.messages > 0 && is_due(d, shard, is_full)) {
+    } else if (has_rows && is_due(d, shard, is_full || holds_all(d))) {
         d->due |= 1u << shard;
     } else if (shards_have(d->failing & ~d->due, shard) && has_reached(d, shard, d->ends)) {
         succeed(d, 1u << shard);
@@ -476,17 +493,24 @@ static int provide_mark(struct delivery *d, uint32_t shard, struct error *e)
     return rc;
 }
 
+/* Returns the offset after the last message that the target has seen. */
+static int64_t sent_end(const struct delivery *d, uint32_t shard)
+{
+    return max_i64((int64_t)d->target.marks[shard].epoch, d->target.progress.next);
+}
+
 /* If the target itself is down, the other shards need not each find that out. */
 static int send_next(struct delivery *d, struct error *e)
 {
     uint32_t shard = shards_next(d->due, 0);
     struct message_batch *p = &d->batches[shard];
     d->due &= ~(1u << shard);
-    if (provide_mark(d, shard, e) != 0 || destination_send(&d->target, shard, p, e) != 0) {
+    if (provide_mark(d, shard, e) != 0 ||
+        destination_send(&d->target, shard, p, holds_all(d), e) != 0) {
         fail(d, 1u << shard, e);
         return d->due != 0 ? read_marks(d, 1u << shard, e) : 0;
     }
-    backlog_count_remove(&d->backlog, shard, p->load, (int64_t)d->target.marks[shard].epoch);
+    backlog_count_remove(&d->backlog, shard, p->load, sent_end(d, shard));
     message_batch_clear(p);
     succeed(d, 1u << shard);
     return 0;
@@ -503,6 +527,7 @@ static int trim(struct delivery *d, struct error *e)
             offsets[shard] = d->starts[shard] = first;
         }
     }
+    rc = rc == 0 ? journal_trim(&d->target.progress.journal, e) : rc;
     return rc == 0 ? route_trim(d->route, &d->admin, offsets, e) : rc;
 }
 
@@ -520,7 +545,8 @@ static int do_chores(struct delivery *d, struct error *e)
 
 static bool has_sent_all(const struct delivery *d)
 {
-    bool has_all = d->has_last_ends && d->reading == wanted_shards(d) && d->unproven == 0;
+    bool has_all = d->has_last_ends && d->reading == wanted_shards(d) && d->unproven == 0 &&
+                   d->target.progress.loaded == 0;
     FOR_EACH_SHARD (shard, d->reading) {
         has_all =
             has_all && d->batches[shard].load.messages == 0 && has_reached(d, shard, d->last_ends);
@@ -536,7 +562,7 @@ static int read_on(struct delivery *d, struct error *e)
         complete(d);
         return 0;
     }
-    rc = rc == 0 ? gather(d, e) : rc;
+    rc = rc == 0 && !holds_all(d) ? gather(d, e) : rc;
     FOR_EACH_SHARD (shard, rc >= 0 ? d->reading : 0) {
         review_shard(d, shard, rc == 1);
     }
@@ -575,7 +601,7 @@ static bool count_waiting(struct delivery *d)
     int64_t from[SHARD_COUNT] = {0};
     s->waiting = (struct row_load){0};
     FOR_EACH_SHARD (shard, shards) {
-        int64_t sent = (int64_t)d->target.marks[shard].epoch;
+        int64_t sent = sent_end(d, shard);
         bool is_known = destination_has_mark(&d->target, shard) && sent > d->starts[shard];
         from[shard] = is_known ? sent : d->starts[shard];
         if (shards_have(d->due, shard)) {
@@ -587,7 +613,7 @@ static bool count_waiting(struct delivery *d)
         s->waiting.oldest_ms += roll_ms;
         d->is_behind = clock_now_ms(&clock_machine) - s->waiting.oldest_ms > BEHIND_MS;
     }
-    bool is_late = d->is_behind && (d->due != 0 || d->backlog.inbox != NULL);
+    bool is_late = holds_all(d) || (d->is_behind && (d->due != 0 || d->backlog.inbox != NULL));
     if (shards == 0 || (s->down_since_us == 0 && !is_late)) {
         backlog_count_close(&d->backlog);
         return false;
@@ -600,6 +626,21 @@ static bool count_waiting(struct delivery *d)
     }
     s->waiting = counted.rows > s->waiting.rows ? counted : s->waiting;
     return has_more;
+}
+
+static void count_held(struct delivery *d)
+{
+    const struct progress *p = &d->target.progress;
+    struct delivery_status *s = d->status;
+    bool is_ours = d->target.shared.shards != 0 && !s->is_done;
+    row_load_add(&s->waiting, is_ours ? progress_left(p) : (struct row_load){0});
+    s->held_since_us = is_ours ? p->held_since_us : 0;
+    memcpy(s->held_reason, p->reason, sizeof s->held_reason);
+    if (holds_all(d) && s->held_since_us != 0) {
+        log_warn_once(d->route->topic,
+                      "%s: %d MiB of its rows were put off, so all later rows wait too: %s",
+                      label_of(d), (int)(ROUND_BYTES / MIB), p->reason);
+    }
 }
 
 static void count_sent(struct delivery *d)
@@ -617,6 +658,9 @@ static int64_t next_time(const struct delivery *d)
     if (d->resting != 0 && d->retry_us < due_us) {
         due_us = d->retry_us;
     }
+    if (d->reading != 0 && d->failing == 0 && d->target.progress.loaded > 0) {
+        due_us = min_i64(due_us, d->target.progress.round_us);
+    }
     bool is_rolling =
         d->route->is_files && d->unproven == 0 && d->batches[d->route->home].load.messages > 0;
     return is_rolling && d->roll_us < due_us ? d->roll_us : due_us;
@@ -631,6 +675,7 @@ int64_t delivery_step(struct delivery *d)
     }
     count_sent(d);
     bool has_more = count_waiting(d) || rc == 1 || d->due != 0 || d->must_resume;
+    count_held(d);
     return d->status->is_done ? INT64_MAX : has_more ? 0 : next_time(d);
 }
 
@@ -655,7 +700,8 @@ struct delivery *delivery_create(const struct delivery_spec *spec)
     struct row_view *view = row_view_create(&d->route->output);
     d->meaning = view->meaning;
     row_view_destroy(view);
-    destination_open(&d->target, &spec->destination);
+    d->spec.destination.admin = &d->admin;
+    destination_open(&d->target, &d->spec.destination);
     FOR_EACH_SHARD (shard, SHARDS_ALL) {
         d->batches[shard].remote = d->target.remote;
     }

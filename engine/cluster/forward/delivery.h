@@ -24,8 +24,10 @@ struct delivery_status {
     struct row_totals totals;
     int64_t down_since_us; /**< 0: the target works, or has failed only briefly */
     struct error failure;  /**< why the target is down */
-    bool hangs;            /**< down because a step does not end; set by the forwarder */
-    bool is_done;          /**< since delivery_finish, the target has got all that the topic had */
+    int64_t held_since_us; /**< 0: the target has put off no rows */
+    char held_reason[BACKLOG_REASON_BYTES];
+    bool hangs;   /**< down because a step does not end; set by the forwarder */
+    bool is_done; /**< since delivery_finish, the target has got all that the topic had */
 };
 
 struct delivery_spec {

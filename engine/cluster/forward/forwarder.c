@@ -16,6 +16,7 @@ struct order {
 struct forwarder {
     pthread_t thread;
     atomic_bool is_interrupted;
+    struct figures figures;
 
     pthread_mutex_t lock; /* protects the rest */
     pthread_cond_t changed;
@@ -173,6 +174,7 @@ void forwarder_assign(struct forwarder *c, const struct delivery_spec *spec, con
     to->predecessor.data = o->predecessor;
     to->route = route_copy(to->share, to->route);
     to->is_stopped = &c->is_interrupted;
+    to->figures = &c->figures;
 
     LOCKED(&c->lock);
     for (enum override_kind kind = 0; overrides != NULL && kind < OVERRIDE_COUNT; kind++) {
@@ -201,6 +203,11 @@ bool forwarder_wait(struct forwarder *c, int64_t until_us)
         }
     }
     return true;
+}
+
+const struct figures *forwarder_figures(const struct forwarder *c)
+{
+    return &c->figures;
 }
 
 /* A step that sends may rightly take long, so it does not count as hanging; the age of its rows

@@ -27,3 +27,5 @@ void forwarder_finish(struct forwarder *c);
  */
 bool forwarder_wait(struct forwarder *c, int64_t until_us);
 void forwarder_status(struct forwarder *c, struct delivery_status *status);
+/** Return the figures that only the route's kind has. They outlast an assignment. */
+const struct figures *forwarder_figures(const struct forwarder *c);

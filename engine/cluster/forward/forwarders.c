@@ -80,6 +80,9 @@ static struct entry *put_route(struct forwarders *all, struct route *route)
     struct entry *one = &all->entries[i];
     check(one->dispatch == NULL);
     route->has_topic = route->has_topic || (one->route != NULL && one->route->has_topic);
+    if (one->route != NULL) {
+        route_keep_script(route, one->route->script);
+    }
     route_destroy(one->route);
     one->route = route;
     return one;
@@ -97,13 +100,17 @@ static int read_notes(struct forwarders *all, uint32_t shard, struct error *e)
     return rc < 0 ? rc : route_each_noted(all->share, all->data->store, shard, take_noted, all, e);
 }
 
-/* An instance without shards has no notes, so it cannot tell who owns a mark. */
+/* An instance without shards has no notes, so it cannot tell who owns a mark. Several writers would
+ * repeat the rows of a kind that needs the script, so only the owner sends them. */
 static void assign(struct forwarders *all, struct entry *one, uint64_t script,
                    const bool *overrides)
 {
+    const struct route *r = one->route;
+    bool may_send =
+        r->script.source != NULL && (one->dispatch != NULL || (r->shards & all->shards) != 0);
     struct delivery_spec spec = {
         {all->share, &all->data->disk, all->data->path, one->route, buffer_slice(&all->predecessor),
-         .shards = all->shards},
+         .shards = all->shards, .only_watches = r->needs_script && !may_send},
         script,
         .is_removed = one->dispatch == NULL || all->shards == 0,
     };
@@ -113,7 +120,9 @@ static void assign(struct forwarders *all, struct entry *one, uint64_t script,
 static void assign_output(struct forwarders *all, const struct job *job, uint32_t output)
 {
     struct remote *r = (struct remote *)job->outputs[output];
-    struct entry *one = put_route(all, route_create(all->share, job->graph->name, r->base.graph));
+    struct route *route = route_create(all->share, job->graph->name, r->base.graph);
+    route_keep_script(route, job_script_of(job));
+    struct entry *one = put_route(all, route);
     uint64_t script = vote_hash(job->options.source);
     one->dispatch = dispatch_create(one->route, script);
     one->output = output;
@@ -292,7 +301,21 @@ static void describe(const struct entry *one, struct output_backlog *b, struct r
         b->is_down = true;
         b->down_since_us = s.down_since_us;
         snprintf(b->reason, sizeof b->reason, "%.*s", BACKLOG_REASON_BYTES - 1, s.failure.message);
+    } else if (s.held_since_us != 0) {
+        b->is_down = true;
+        b->down_since_us = s.held_since_us;
+        memcpy(b->reason, s.held_reason, sizeof b->reason);
     }
+}
+
+const struct figures *forwarders_own_figures(const struct forwarders *all, uint32_t output)
+{
+    for (uint32_t i = 0; all != NULL && i < all->count; i++) {
+        if (all->entries[i].dispatch != NULL && all->entries[i].output == output) {
+            return forwarder_figures(all->entries[i].forwarder);
+        }
+    }
+    return NULL;
 }
 
 void forwarders_figures(const struct forwarders *all, const char *target, uint32_t removed,

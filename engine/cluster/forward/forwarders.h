@@ -1,5 +1,5 @@
 /*
- * An instance's outputs to databases and files. docs/internals/forwarding.md explains them.
+ * An instance's forwarded outputs. docs/internals/forwarding.md explains them.
  *
  *     epoch ─► forwarders_send ─► the output's topic ─► the owner's forwarder ─► the target
  *
@@ -50,3 +50,6 @@ uint32_t forwarders_removed_count(const struct forwarders *all);
  *  @param target  of an output of the script; NULL: of the removed route with this index */
 void forwarders_figures(const struct forwarders *all, const char *target, uint32_t removed,
                         struct output_backlog *b, struct row_totals *totals);
+/** Return the figures that only the kind of an output has, or NULL if it is not forwarded.
+ *  @param all  may be NULL */
+const struct figures *forwarders_own_figures(const struct forwarders *all, uint32_t output);

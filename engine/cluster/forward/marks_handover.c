@@ -125,10 +125,11 @@ int marks_hand_to_job(const struct share *share, const struct job *single, struc
         }
         struct destination d;
         struct route *route = route_create(share, single->graph->name, g);
+        route_keep_script(route, job_script_of(single));
         destination_open(&d, &(struct destination_spec){share, &data->disk, data->path, route,
-                                                        buffer_slice(&predecessor), 0,
-                                                        share->is_stopped});
-        if (release_target(&d, single, i, e) != 0) {
+                                                        buffer_slice(&predecessor),
+                                                        .is_stopped = share->is_stopped});
+        if (d.remote->has_marks && release_target(&d, single, i, e) != 0) {
             rc = error_prefix(e, "%s: ", g->label);
         }
         destination_close(&d);

@@ -14,9 +14,9 @@
 int marks_hand_to_cluster(const struct job *single, struct store_batch *notes, struct error *e);
 
 /**
- * Deliver all rows that the cluster's topics have now, and prepare the job's data directory. It
- * blocks, and is safe beside running instances. The job needs no --adopt; if the cluster goes on,
- * cluster/move/descent.h keeps the job from starting unasked.
+ * Deliver all rows that the cluster's topics have now, or wait until the instances have, and
+ * prepare the job's data directory. It blocks, and is safe beside running instances. The job needs
+ * no --adopt; if the cluster goes on, cluster/move/descent.h keeps the job from starting unasked.
  * @param single  its store has the notes of all shards
  * @return 0; MILL_EDOWN: a target does not take its rows; MILL_ESTOPPED; the store's errors
  */

@@ -228,7 +228,8 @@ int message_batch_send(struct message_batch *p, struct error *e)
             m->rows.data = p->rows.data + at;
             at += m->rows.size;
         }
-        bool goes_on = i + 1 < p->count && m[1].is_keyed == m->is_keyed;
+        bool goes_on =
+            r->base.ops->remote->takes_many && i + 1 < p->count && m[1].is_keyed == m->is_keyed;
         list[i] = (struct publication){r->base.env, m, p->path, &r->base,
                                        .next = goes_on ? &list[i + 1] : NULL};
         if (!goes_on) {

@@ -52,22 +52,37 @@ struct route *route_create(const struct share *share, const char *job_name,
                                       .settings = settings_copy(&output->settings, &r->arena)};
     r->job_name = arena_text(&r->arena, job_name);
     r->is_files = ops->framing == ROWS_LINES;
+    r->needs_script = ops->manifests[0] != NULL && ops->manifests[0]->needs_output;
     name_topic(r, share);
-    bool has_one_writer = r->is_files || kind_can(output->kind, CAPABILITY_ONE_WRITER);
+    bool has_one_writer =
+        r->is_files || r->needs_script || kind_can(output->kind, CAPABILITY_ONE_WRITER);
     r->shards = has_one_writer ? 1u << r->home : SHARDS_ALL;
     return r;
+}
+
+void route_keep_script(struct route *r, struct job_script script)
+{
+    if (r->needs_script && r->script.source == NULL && script.source != NULL) {
+        source_text_copy(&r->text, script.source);
+        memory_free(r->text.path);
+        r->text.path = memory_text(script.source->path);
+        r->script = script;
+        r->script.source = &r->text;
+    }
 }
 
 struct route *route_copy(const struct share *share, const struct route *r)
 {
     struct route *copy = route_create(share, r->job_name, &r->output);
     copy->has_topic = r->has_topic;
+    route_keep_script(copy, r->script);
     return copy;
 }
 
 void route_destroy(struct route *r)
 {
     if (r != NULL) {
+        source_text_deinit(&r->text);
         arena_deinit(&r->arena);
         memory_free(r);
     }

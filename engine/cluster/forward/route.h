@@ -1,6 +1,6 @@
 /*
- * A route: an output of a cluster to a database or to files, and the topic that carries its rows.
- * It borrows nothing from a script, so its rows still go out when the script has changed.
+ * A route: an output of a cluster to a database, files or a connector, and the topic that carries
+ * its rows. It borrows nothing from a script, so its rows still go out when the script has changed.
  *
  * Owner: the route's creator. Functions with an admin block, and return what topics.h says.
  */
@@ -8,6 +8,8 @@
 
 #include "cluster/topics.h"
 #include "pipeline/flow/graph.h"
+#include "pipeline/flow/job_script.h"
+#include "pipeline/script/source_text.h"
 #include "pipeline/state/store.h"
 
 #define ROUTES_NOTE "outputs" /**< of a shard: routes, one after another */
@@ -19,7 +21,10 @@ struct route {
     uint32_t home;   /**< the shard for rows without a key. Its mark says who owns the target */
     uint32_t shards; /**< that may have rows */
     bool is_files;
-    bool has_topic; /**< the topic has existed, so a missing topic was deleted */
+    bool has_topic;           /**< the topic has existed, so a missing topic was deleted */
+    bool needs_script;        /**< its kind runs the script to send rows */
+    struct job_script script; /**< for such a kind. Its source is `text`, or NULL: no note has it */
+    struct source_text text;
     struct arena arena;
 };
 
@@ -27,6 +32,8 @@ struct route {
 struct route *route_create(const struct share *share, const char *job_name,
                            const struct graph_output *output);
 struct route *route_copy(const struct share *share, const struct route *r);
+/** Copy a script into a route that has none, if its kind needs one. */
+void route_keep_script(struct route *r, struct job_script script);
 /** @param r  may be NULL */
 void route_destroy(struct route *r);
 

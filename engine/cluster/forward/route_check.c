@@ -28,7 +28,7 @@ static int try_target(const struct job *job, struct route *route, struct slice p
     const char *target = route->output.target;
     struct destination d;
     destination_open(&d, &(struct destination_spec){share, &job->data->disk, job->data->path, route,
-                                                    predecessor, 0, share->is_stopped});
+                                                    predecessor, .is_stopped = share->is_stopped});
     int rc = destination_read_mark(&d, route->home, e);
     if (rc == 0 && destination_judge(&d, route->home, (struct offset_range){0}) == MARK_FOREIGN &&
         overrides_find_path(job->options.overrides, OVERRIDE_ADOPT, target) == NULL) {
@@ -67,6 +67,7 @@ int route_check_job(const struct job *job, struct error *e)
         const struct graph_output *g = &job->graph->outputs[i];
         if (output_forwarded_ops(g) != NULL) {
             struct route *route = route_create(job->options.share, job->graph->name, g);
+            route_keep_script(route, job_script_of(job));
             rc = check_route(job, route, e);
             route_destroy(route);
         }

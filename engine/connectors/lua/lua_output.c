@@ -139,6 +139,18 @@ static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
     return run_request(o, &unused, e);
 }
 
+/* The connector compares marks only in `send`. So this is not atomic, and only one instance calls
+ * it: for the first mark, or for an override. */
+static int swap_mark(struct remote *r, const struct mark *mark, struct error *e)
+{
+    struct mark found = {0};
+    int rc = connect_output(r, &found, e);
+    if (rc == 0 && !mark_equals(&found, &r->mark)) {
+        return remote_mark_changed(r, e);
+    }
+    return rc == 0 ? put_mark(r, mark, e) : rc;
+}
+
 /* --- rows --- */
 
 /* Reads the rows of the next call, and takes them off `todo`. */
@@ -252,14 +264,17 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
 static int open_output(struct output *base, struct error *e)
 {
     struct lua_output *o = (struct lua_output *)base;
+    const struct remote_shared *shared = o->remote.shared;
     o->connector = (struct connector){
         .label = base->graph->label,
         .settings = &base->graph->settings,
-        .figures = &base->figures,
+        .figures = shared != NULL && shared->figures != NULL ? shared->figures : &base->figures,
         .answer = answer_output,
         .context = o,
     };
-    connector_init(&o->connector, &base->env->script);
+    if (base->env->script.source != NULL) { /* a forwarder that only watches has none */
+        connector_init(&o->connector, &base->env->script);
+    }
     buffer_init(&o->rows, INT32_MAX);
     buffer_init(&o->places, INT32_MAX);
     buffer_init(&o->runs, INT32_MAX);
@@ -301,12 +316,31 @@ static const struct manifest_ops connector_rows = {
     .publish = remote_publish,
 };
 
+static const struct remote_ops connector_shared_target = {
+    .connect = connect_output,
+    .put_mark = put_mark,
+    .send = send_rows,
+    .read_mark = connect_output,
+    .swap_mark = swap_mark,
+};
+
+static const struct output_ops forwarded_connector = {
+    .name = "to",
+    .size = sizeof(struct lua_output),
+    .framing = ROWS_FRAMED,
+    .manifests = {&connector_rows},
+    .remote = &connector_shared_target,
+    .open = open_output,
+    .close = close_output,
+};
+
 const struct output_ops output_to = {
     .name = "to",
     .size = sizeof(struct lua_output),
     .framing = ROWS_FRAMED,
     .manifests = {&connector_rows},
     .remote = &connector_target,
+    .forwarded = &forwarded_connector,
     .view = &row_view_of_connector,
     .open = open_output,
     .close = close_output,

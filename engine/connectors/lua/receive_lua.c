@@ -283,7 +283,7 @@ static int start_source(struct receiver *x, struct error *e)
     struct receive_lua *s = (struct receive_lua *)x;
     struct job_script script = x->all->options.find_script(x->all->options.context);
     s->is_once = x->all->options.once_ms > 0;
-    s->stall_us = STALL_DEADLINES * script.graph->options.deadline_ms * 1000;
+    s->stall_us = STALL_DEADLINES * script.deadline_ms * 1000;
     s->connector = (struct connector){
         .label = x->name,
         .settings = &x->settings,

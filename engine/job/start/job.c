@@ -19,7 +19,8 @@ void job_init(struct job *job, struct data_folder *data, const struct job_option
 struct job_script job_script_of(const struct job *job)
 {
     const struct job_options *o = &job->options;
-    return (struct job_script){o->modules, o->source, job->graph, o->jit_off};
+    return (struct job_script){o->modules, o->source, job->graph->options.memory_max,
+                               job->graph->options.deadline_ms, o->jit_off};
 }
 
 struct host_options job_host_options(const struct job *job)

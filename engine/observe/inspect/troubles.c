@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/memory.h"
+#include "cluster/kafka_committer.h"
 #include "job/start/lock_file.h"
 #include "job/start/script_link.h"
 #include "observe/inspect/growing.h"
@@ -229,7 +230,10 @@ static bool read_own_figures(const struct job *job, uint32_t index, struct figur
     }
     bool is_source = index < g->source_count;
     uint32_t at = is_source ? index : index - g->source_count;
-    *f = figures_read(is_source ? &job->sources[at]->figures : &job->outputs[at]->figures);
+    const struct figures *own = is_source
+                                    ? &job->sources[at]->figures
+                                    : forwarders_own_figures(kafka_committer_forwarders(job), at);
+    *f = figures_read(own != NULL ? own : &job->outputs[at]->figures);
     *operator_id = is_source ? g->sources[at].operator_id : g->outputs[at].operator_id;
     return true;
 }

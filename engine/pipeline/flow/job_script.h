@@ -5,10 +5,12 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct job_script {
     const struct embedded_module *modules;
     const struct source_text *source;
-    const struct graph *graph;
+    uint64_t memory_max;
+    int64_t deadline_ms;
     bool jit_off;
 };

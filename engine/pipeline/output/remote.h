@@ -84,6 +84,7 @@ struct remote_shared {
     uint32_t shards;            /**< ours; `connect` may end a former owner's open transactions */
     struct buffer columns;      /**< learned for files; the kind keeps them with the mark */
     struct buffer next_columns; /**< the columns after the rows that are being sent */
+    struct figures *figures;    /**< in place of those of the output; or NULL */
 };
 
 /** The first member of the struct of every remote output. Kinds use the first nine fields. */

@@ -208,9 +208,8 @@ struct guest *guest_create(const struct job_script *script, const char *module)
     source_text_copy(&g->source, script->source);
     memory_free(g->source.path);
     g->source.path = memory_text(script->source->path);
-    g->options =
-        (struct lua_options){script->modules, script->graph->options.memory_max, script->jit_off};
-    g->deadline_ms = script->graph->options.deadline_ms;
+    g->options = (struct lua_options){script->modules, script->memory_max, script->jit_off};
+    g->deadline_ms = script->deadline_ms;
     g->module = module;
     buffer_init(&g->answer, INT32_MAX);
     pthread_mutex_init(&g->lock, NULL);

@@ -68,7 +68,7 @@ events:to_email { url = "smtp://127.0.0.1", from = "mill@example.org", to = "ops
             page = "connectors/email.md#options",
             is = "output", code = "output",
             can = {
-               delivery = "at least once", needs_server = true,
+               delivery = "at least once", needs_server = true, in_cluster = "forwarded",
                delivery_note = "A mail that is sent again has the same `Message-ID`.",
             },
          },

@@ -36,7 +36,7 @@ local TO_INFLUXDB = {
    page = PAGE,
    is = "output", code = "output:to_influxdb",
    can = {
-      delivery = "exactly once", needs_server = true,
+      delivery = "exactly once", needs_server = true, in_cluster = "forwarded",
       delivery_note = "A resent point has the same tags and time, so it overwrites the first copy.",
    },
    groups = { "connector_output", "http", "points" },
@@ -59,7 +59,7 @@ local TO_VICTORIAMETRICS = {
    page = PAGE .. "#victoriametrics",
    is = "output", code = "output:to_victoriametrics",
    can = {
-      delivery = "at least once", needs_server = true,
+      delivery = "at least once", needs_server = true, in_cluster = "forwarded",
       delivery_note = "Exactly once with `-dedup.minScrapeInterval=1ms`. The server acknowledges "
          .. "samples before it stores them, so a server crash loses the last few seconds.",
    },

@@ -21,7 +21,7 @@ local function open(plan, call, id, is_once)
       if node.connector and node.settings.connector == tonumber(id) then use = node.connector end
    end
    assert(use, "the script builds a different job each time it runs")
-   local start = { once = is_once, job = plan.name }
+   local start = { once = is_once, job = plan.name, is_in_cluster = plan.cluster ~= nil }
    if use.role ~= "source" then return session.new(use, call, start) end
    start.keeper = keeper.new(use, id, call)
    start.position = start.keeper:position()

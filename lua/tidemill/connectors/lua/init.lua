@@ -131,7 +131,7 @@ local TO = {
    can = {
       delivery = "at least once",
       delivery_note = "Exactly once if the connector stores a mark with the rows.",
-      allow = "net", needs_server = true,
+      allow = "net", needs_server = true, in_cluster = "forwarded",
    },
 }
 

@@ -70,12 +70,6 @@ function M.from(nodes, connector, given)
    }
 end
 
----@return string
-local function refuse_cluster()
-   return "rows that wait for a connector in Lua would be lost with their instance; write to a "
-      .. "topic with to_kafka, and let a job without cluster send them on"
-end
-
 ---@param connector table
 ---@param given table?
 ---@return table node
@@ -91,7 +85,7 @@ function M.to(connector, given)
       runs_as = "to", target = use.target, connector = use, detail = "",
       title = title_of("to", use),
       format = connector.encode and "message" or "json", -- rows of "json" are made UTF-8
-      settings = backlog.settings(settings, o), refuse_cluster = refuse_cluster,
+      settings = backlog.settings(settings, o),
       owns = use.target, if_shared = 'write to %s; give one of them an id, such as id = "b"',
       make_writer = function(tools) return rows.writer(use, tools) end,
       target_of = function(input) return rows.target_of(use, input, as_list(o, {})) end,

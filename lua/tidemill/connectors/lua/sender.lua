@@ -60,13 +60,14 @@ function M.new(session)
    }
 end
 
----@param net table
+---@param session table
 ---@param parcel tidemill.Parcel
 ---@param verdict tidemill.Verdict
-function M.tell(net, parcel, verdict)
+function M.tell(session, parcel, verdict)
    if verdict.news then
-      net.warn("retried_rows", verdict.news .. "; these rows wait in the data directory, and the "
-         .. "job keeps trying", math.max(parcel.put_off, 1))
+      local place = session.is_in_cluster and "output's topic" or "data directory"
+      session.net.warn("retried_rows", ("%s; these rows wait in the %s, and the job keeps trying")
+         :format(verdict.news, place), math.max(parcel.put_off, 1))
    end
 end
 

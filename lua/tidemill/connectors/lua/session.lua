@@ -52,13 +52,14 @@ end
 
 ---@param use tidemill.ConnectorUse
 ---@param call tidemill.ConnectorCall
----@param start table once, job, position, keeper, opens_any_database
+---@param start table once, job, position, keeper, opens_any_database, is_in_cluster
 ---@return tidemill.ConnectorSession
 function M.new(use, call, start)
    local s = setmetatable({
       use = use, connector = use.definition, call = call, once = start.once or false,
       job = start.job, position = start.position, secrets = {}, tokens = {}, resets = 0,
       opens_any_database = start.opens_any_database, keeper = start.keeper,
+      is_in_cluster = start.is_in_cluster,
    }, Session)
    s.net = make_net(s)
    function s.give(given, ...) s:take(given, (...), select("#", ...) > 0) end
@@ -264,7 +265,7 @@ function Session:send(rows, about)
    local p, verdict = parcel.new(rows, about), { pause_ms = 0, ends_round = false }
    local ok, message, is_final, retry_after_ms = self:attempt(function()
       verdict = self.delivery:send(p, sender.new(self))
-      sender.tell(self.net, p, verdict)
+      sender.tell(self, p, verdict)
       return true
    end)
    self.left, self.sent, self.why_left = p:left(), p.sent, self.delivery.why

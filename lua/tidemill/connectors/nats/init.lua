@@ -66,7 +66,7 @@ local TO_NATS = {
    page = PAGE .. "#writing",
    is = "output", code = "output",
    can = {
-      delivery = "at least once", needs_server = true,
+      delivery = "at least once", needs_server = true, in_cluster = "forwarded",
       delivery_note = "Exactly once if an interrupted batch is sent again within the stream's "
          .. "duplicate window.",
    },
