@@ -5,7 +5,7 @@
 -- It fills what stands between a line such as these and the next <!-- end -->:
 --   <!-- options Stream.to_x -->   <!-- options group backlog -->   <!-- methods mill -->
 --   <!-- index -->   <!-- guarantees -->   <!-- commands -->   <!-- rooms connectors -->
---   <!-- differences -->   <!-- defaults -->   <!-- names -->
+--   <!-- differences -->   <!-- defaults -->   <!-- names -->   <!-- cluster -->
 package.path = "lua/?.lua;lua/?/init.lua;build/made/?.lua;" .. package.path
 local declared = require "tidemill.tools.declared"
 local rooms = require "tidemill.api.rooms"
@@ -147,6 +147,52 @@ function make.guarantees(is)
       end
    end
    return table_of({ is, "delivery", "conditions", "in a cluster" }, rows)
+end
+
+local FROM_TOPIC = "Let a single job read it, and write "
+   .. '`:to_kafka { brokers = ..., topic = ..., format = "stream" }`. The cluster reads '
+   .. '`job:kafka { brokers = ..., topics = ..., format = "stream" }`.'
+local TO_TOPIC = "Write a topic that a single job sends on."
+
+--- As compile/cluster_check.lua advises it for records in event time.
+---@param method table
+---@return string? way nil if a cluster can use the method
+local function way_in_cluster(method)
+   local can, first = method.can or {}, (method.parameters or {})[1] or {}
+   if method.is == "source" or can.in_cluster then return nil end
+   if not can.in_cluster_instead then return method.is == "output" and TO_TOPIC or nil end
+   return ("`%s%s`"):format(first[2] == "tidemill.Stream" and ":union(other)" or "",
+      (can.in_cluster_instead:gsub("ALL", ":key_by(all)")))
+end
+
+---@return string[] row
+local function sources_in_cluster()
+   local shared = {}
+   for name, source in sorted(rooms.methods_that_are("source")) do
+      shared[#shared + 1] = source.can.in_cluster and ("`job:%s`"):format(name) or nil
+   end
+   return { "Any source but " .. table.concat(shared, ", "), FROM_TOPIC }
+end
+
+--- The rows are in the order of a script, and those of the core come last.
+---@return string
+function make.cluster()
+   local parts = { operators = { sources_in_cluster() }, connectors = {}, others = {} }
+   local function add(room, row)
+      table.insert(parts[(room.path or ""):match("^%l*")] or parts.others, row)
+   end
+   for _, method in ipairs(declared.methods()) do
+      local way = way_in_cluster(method)
+      if way then add(method.room, { ("[`%s`](%s)"):format(method.name, method.page), way }) end
+   end
+   for _, room in ipairs(rooms.ALL) do
+      for _, limit in ipairs(room.cluster_limits or {}) do add(room, { limit.of, limit.way }) end
+   end
+   local rows = parts.operators
+   for _, more in ipairs { parts.connectors, parts.others } do
+      table.move(more, 1, #more, #rows + 1, rows)
+   end
+   return table_of({ "a cluster refuses", "the way on" }, rows)
 end
 
 ---@param kind string "connectors", "formats" or "operators"

@@ -17,6 +17,9 @@
 ---     classes   objects that scripts get, by name: { summary =, page =, fields =, call = its
 ---               type as a function }. Several rooms may add fields to one class
 ---     differences  what v2 does differently, by a name that is unique among all rooms: see below
+---     cluster_limits  what a cluster refuses, unless `can` of a method says so: a list of
+---               { of = what, way = what to do instead }, in Markdown. Each way needs a test in
+---               tests/kafka/test_cluster_limits.py
 ---     depends_on  that of its methods, unless they have their own
 ---     methods   by the name of a class, and then by method name: { Stream = { to_x = {...} } }.
 ---               Functions are those of "mill", or of a table such as "mill.json" or "utf8"

@@ -19,6 +19,12 @@ local RECURSIVE = {
 
 return {
    summary = "Reads and writes the files of a folder.",
+   cluster_limits = {
+      {
+         of = "`keep` and `keep_max` of `to_files`",
+         way = "Delete old files from a timer: `find out -name 'part-*' -mtime +7 -delete`.",
+      },
+   },
    kinds = {
       source = { "files" }, output = { "save_as_text_files", "to_files", "to_remote_files" },
    },
@@ -137,7 +143,10 @@ return {
             result = "tidemill.Stream",
             example = 'amounts:save_as_text_files("saved/amounts", "txt")',
             page = "connectors/files.md#save_as_text_files",
-            can = { delivery = "exactly once", writes_folder = true },
+            can = {
+               delivery = "exactly once", writes_folder = true,
+               in_cluster_instead = ':to_files(folder, { format = "text" })',
+            },
          },
       },
    },

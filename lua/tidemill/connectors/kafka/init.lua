@@ -116,6 +116,16 @@ local TO_KAFKA = {
 
 return {
    summary = "Reads and writes Apache Kafka topics.",
+   cluster_limits = {
+      {
+         of = "Topics on other `brokers`",
+         way = "Let a single job copy the messages from or to a topic on the cluster's brokers.",
+      },
+      {
+         of = "`group.id` of `job:kafka`; `exactly_once = false` or own `options` of `to_kafka`",
+         way = "Remove them. The `options` of `cluster` apply to each `to_kafka`.",
+      },
+   },
    kinds = { source = { "kafka" }, output = { "to_kafka" } },
    methods = { Job = { kafka = KAFKA }, Stream = { to_kafka = TO_KAFKA } },
    classes = {

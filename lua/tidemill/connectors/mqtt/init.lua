@@ -165,6 +165,9 @@ for name, field in pairs(FIELDS) do ORIGIN[name] = field end
 return {
    summary = "Reads and writes the topics of an MQTT broker.",
    needs = { "formats/json" },
+   cluster_limits = {
+      { of = "`client_id` of `to_mqtt`", way = "Remove it. Each instance then has its own." },
+   },
    kinds = { receiver = { "mqtt" }, output = { "to_mqtt" }, metrics = { "mqtt" } },
    code = { test_messages = "messages" },
    groups = { mqtt = CONNECTION },

@@ -105,6 +105,12 @@ events:key_by("user"):summarize_by_key { n = mill.count(), high = mill.max("amou
 return {
    summary = "Per batch: counts, reduces, groups and ranks records. Across batches, use "
       .. "`running()` or a window.",
+   cluster_limits = {
+      {
+         of = "`group_by_key` on the results of windows",
+         way = '`:tumbling(slide):list()`, with the slide or size of those windows',
+      },
+   },
    depends_on = "batches",
    stages = { lists = "lists", tables = "tables", top = "top" },
    code = { streams = "per_batch", stream_methods = "lists" },

@@ -51,6 +51,13 @@ end
 return {
    summary = "Joins two streams by key: their current rows, their windows, or their events.",
    needs = { "operators/aggregates", "operators/changes", "operators/state", "operators/windows" },
+   cluster_limits = {
+      {
+         of = "`join` and the outer joins, per batch",
+         way = '`:join(other, { within = "10s" })`, or a [join of current rows]'
+            .. "(operators/changes.md#joins)",
+      },
+   },
    stages = { joins = "stage" },
    code = { stream_methods = "methods" },
    differences = {
