@@ -290,6 +290,20 @@ def test_cluster_asks_for_a_removed_output_whose_rows_wait_after_a_restart(place
         job.check_log(server.log)
 
 
+@pytest.mark.slow
+def test_cluster_output_goes_on_with_publish_again_after_its_topic_was_emptied(place):
+    with Posts() as server:
+        job = Delivering(place, POSTING % ("log()", "", server.url), options=NET)
+        job.send(FEW).start("a")
+        job.check_log(server.log)
+        job.stop("a")
+        topic, = job.topics("output-post")
+        for partition, offset in {m.partition(): m.offset() for m in job.kafka.read(topic)}.items():
+            job.kafka.delete_before(topic, partition, offset + 1)
+        job.start("a", "--publish-again", "post").wait_for_text("with --publish-again, post keeps")
+        job.send(FEW).check_log(server.log)
+
+
 def test_cluster_outputs_in_lua_follow_a_job_into_a_cluster_and_back(place):
     with Posts() as server, serve() as box:
         job = Delivering(place, LEDGER % server.url + to_email(box), "nil", options=NET)

@@ -81,20 +81,21 @@ static int read_with(struct journal *j, const struct admin *admin, struct error 
     const rd_kafka_topic_partition_t *found =
         kafka.topic_partition_list_add(list, j->route->topic, partition_of(j));
     int rc = topics_find_ends(admin, list, e);
-    int64_t end = found->offset;
-    if (rc != 0 || end == j->end) {
+    if (rc != 0 || found->offset == j->end) {
         return rc;
     }
     rc = topics_find_starts(admin, list, e);
+    int64_t start = found->offset;
+    /* Another instance may have written and trimmed since the end was found. */
+    rc = rc == 0 ? topics_find_ends(admin, list, e) : rc;
+    int64_t end = found->offset;
     if (rc != 0) {
         return rc;
     }
-    if (end < j->end || found->offset > j->end) {
+    if (end < j->end || start > j->end) {
         set_value(j, JOURNAL_EMPTY, slice_of(""));
-        j->end = found->offset;
+        j->end = start;
     }
-    /* A value that was trimmed meanwhile has a successor. */
-    end = found->offset > 0 && found->offset >= end ? found->offset + 1 : end;
     struct kafka_inbox_spec spec = {j->share->label, &j->share->settings, .topic = j->route->topic};
     struct kafka_inbox *in = NULL;
     rc = kafka_inbox_open(&in, &spec, e);
