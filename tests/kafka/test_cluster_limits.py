@@ -12,7 +12,6 @@ import time
 import pytest
 
 import broker
-import mosquitto
 from delivering import WORDS, Delivering, Taker
 from harness import REPOSITORY, check, check_equal
 from test_cluster_connectors import Posts
@@ -155,6 +154,7 @@ def test_cluster_limits_of_files(place):
 @follows("Topics on other", "`group.id`", "`client_id`", "`when_full")
 def test_cluster_limits_of_servers(place):
     """The other brokers are the same ones, under another name."""
+    mosquitto = pytest.importorskip("mosquitto", reason="it needs the room connectors/mqtt")
     kafka, mqtt = broker.shared(), mosquitto.Broker(place)
     other, far = kafka.address.replace("127.0.0.1", "localhost"), kafka.topic()
     job = Delivering(place, "")

@@ -129,7 +129,8 @@ int marks_hand_to_job(const struct share *share, const struct job *single, struc
         destination_open(&d, &(struct destination_spec){share, &data->disk, data->path, route,
                                                         buffer_slice(&predecessor),
                                                         .is_stopped = share->is_stopped});
-        if (d.remote->has_marks && release_target(&d, single, i, e) != 0) {
+        bool has_mark = !route->needs_script || d.remote->has_marks;
+        if (has_mark && release_target(&d, single, i, e) != 0) {
             rc = error_prefix(e, "%s: ", g->label);
         }
         destination_close(&d);

@@ -43,13 +43,14 @@ struct route *route_create(const struct share *share, const char *job_name,
 {
     const struct output_ops *ops = output_forwarded_ops(output);
     struct route *r = memory_zero(1, sizeof *r);
-    r->output = (struct graph_output){.kind = arena_text(&r->arena, output->kind),
-                                      .label = arena_text(&r->arena, output->label),
-                                      .format = arena_text(&r->arena, output->format),
-                                      .target = arena_text(&r->arena, output->target),
-                                      .detail = "",
-                                      .is_keyed = output->is_keyed,
-                                      .settings = settings_copy(&output->settings, &r->arena)};
+    r->output = (struct graph_output){
+        .kind = arena_text(&r->arena, output->kind),
+        .label = arena_text(&r->arena, output->label),
+        .format = arena_text(&r->arena, output->format),
+        .target = arena_string(&r->arena, output->target, strlen(output->target)),
+        .detail = "",
+        .is_keyed = output->is_keyed,
+        .settings = settings_copy(&output->settings, &r->arena)};
     r->job_name = arena_text(&r->arena, job_name);
     r->is_files = ops->framing == ROWS_LINES;
     r->needs_script = ops->manifests[0] != NULL && ops->manifests[0]->needs_output;
