@@ -24,11 +24,3 @@ end)
 it("another machine gets STARTTLS", function()
    assert.is_true(half.plan(SCRIPT:format("")).outputs[1].node.connector.options.starttls)
 end)
-
-it("a cluster refuses it, and names the way on", function()
-   local plan = half.plan([[job:file_stream("in")
-      :to_email { url = "smtp://127.0.0.1", from = "a@example.org", to = "b@example.org" }]])
-   plan.sources = {}
-   assert.matches("to_email.*a job without cluster send them on",
-      half.failure(require("tidemill.compile.cluster_check").check, plan))
-end)

@@ -26,10 +26,10 @@ it("a changed option changes the settings, so a reload restarts the source", fun
    assert.not_equal(code(1), code(2))
 end)
 
-it("a cluster refuses both", function()
+it("a cluster refuses the source, and takes the output", function()
    local check = require("tidemill.compile.cluster_check").check
    local plan = half.plan(C .. "job:from(c):to(c)", allowed())
    assert.matches("another job copy this input into a topic", half.failure(check, plan))
    plan.sources = {}
-   assert.matches("a job without cluster send them on", half.failure(check, plan))
+   check(plan)
 end)
