@@ -151,7 +151,8 @@ end
 
 local FROM_TOPIC = "Let a single job read it, and write "
    .. '`:to_kafka { brokers = ..., topic = ..., format = "stream" }`. The cluster reads '
-   .. '`job:kafka { brokers = ..., topics = ..., format = "stream" }`.'
+   .. '`job:kafka { brokers = ..., topics = ..., format = "stream", holds = ... }`. '
+   .. "See [the guide](../guides/growing.md)."
 local TO_TOPIC = "Write a topic that a single job sends on."
 
 --- As compile/cluster_check.lua advises it for records in event time.

@@ -30,6 +30,12 @@ def test_a_case_that_has_failed_before(run_tests, case):
 
 
 @pytest.mark.parametrize("first, count", [
+    pytest.param(1, 20, marks=pytest.mark.gate), (21, 130), (FRESH_SEED, 25), *slow(151, 2001, 925)])
+def test_a_job_that_is_cut_in_two_gives_the_same_rows(run_tests, first, count):
+    run_tests(*SIMULATE, "cuts", first, count)
+
+
+@pytest.mark.parametrize("first, count", [
     pytest.param(1, 10, marks=pytest.mark.quick), pytest.param(11, 40, marks=pytest.mark.gate),
     (51, 200), (FRESH_SEED, 25), *slow(251, 10_001, 975)])
 def test_simulated_clusters_are_right(run_tests, first, count):
@@ -46,6 +52,12 @@ def test_simulated_clusters_of_changing_rows_are_right(run_tests, first, count):
     pytest.param(1, 5, marks=pytest.mark.gate), (6, 95), (FRESH_SEED, 5), *slow(101, 1001, 900)])
 def test_their_rows_follow_the_clock_and_a_side_table(run_tests, first, count):
     run_tests(*SIMULATE, "following", first, count)
+
+
+@pytest.mark.parametrize("first, count", [
+    pytest.param(1, 3, marks=pytest.mark.gate), (4, 17), (FRESH_SEED, 3), *slow(21, 201, 180)])
+def test_a_single_job_feeds_them(run_tests, first, count):
+    run_tests(*SIMULATE, "fed", first, count)
 
 
 @pytest.mark.parametrize("first, count", [

@@ -161,10 +161,11 @@ end
 ---@param node table of event_time
 ---@return tidemill.Watch
 local function watch_midnights(node)
+   local advice = node.is_told and "give the writer's event_time the window's zone"
+      or (node.dates.are_placed and "" or 'require "tidemill.v2", and ')
+         .. 'give it a text such as mill.format_time(ms, "%F"); if not, write unit = "ms" or "s"'
    local watch = unseen.watch(("%s: all times so far are numbers for midnight in UTC, which is "
-      .. "another day in the zone of a window. If they are dates, %sgive it a text such as "
-      .. 'mill.format_time(ms, "%%F"); if not, write unit = "ms" or "s"'):format(label(node),
-      node.dates.are_placed and "" or 'require "tidemill.v2", and '))
+      .. "another day in the zone of a window. If they are dates, %s"):format(label(node), advice))
    watch.is_in_loop = true
    return watch
 end
@@ -205,7 +206,7 @@ local function make_placer(_, node)
       if date.doubt then C.mill_time_doubt_date(date.date, #date.date, date.doubt) end
       return date.time
    end
-   return { place = place, watch = watch }
+   return { place = place, watch = watch, see_number = see_number }
 end
 
 --- Write the code that gives a date its time.
@@ -224,6 +225,16 @@ function M.write(w, node, time, value)
       w:add("if %s %% %d == %d then %s = %s - 1 end", time, DAY_MS, M.MARK_MS, time, time)
    end
    w:add("end")
+end
+
+--- Write the code that watches the times which another job has given. Its dates are numbers by now.
+---@param w table
+---@param node table
+---@param time string code
+function M.write_watch(w, node, time)
+   if not node.dates then return end
+   w:add("if %s.is_open then %s(%s) end", w:made("midnights" .. node.id, node, make_placer, "watch"),
+      w:made("see_number" .. node.id, node, make_placer, "see_number"), time)
 end
 
 return M

@@ -69,6 +69,10 @@ local function describe(plan, event, windows)
       differs = differs or differs_from_utc(node.window)
    end
    if not has_any then return end
+   if event.is_told then
+      event.dates = { windows = windows, are_placed = false }
+      return
+   end
    local are_placed = differs and editions.follows("dates_in_zones", event)
       or editions.silences("dates_in_zones", plan.job)
    event.dates = { windows = windows, are_placed = are_placed, typed = find_typed(plan, event) }
@@ -86,7 +90,7 @@ function M.plan(plan)
    for _, stage in ipairs(plan.stages) do
       for _, event in ipairs(has_days(stage.node.window) and stage.node.event or {}) do
          if not windows_of[event] then events[#events + 1], windows_of[event] = event, {} end
-         if not event.is_told then table.insert(windows_of[event], stage.node) end
+         table.insert(windows_of[event], stage.node)
       end
    end
    for _, event in ipairs(events) do describe(plan, event, windows_of[event]) end

@@ -18,6 +18,8 @@ local KEY_ADVICE = ", whose case the table ignores, but this step does not. Put 
 --- Each gets the column, and how a function reads it.
 M.COMPUTED = "its key is computed from the column %s" .. KEY_ADVICE
 M.COUNTED = "it counts the distinct values of the column %s" .. KEY_ADVICE
+local PASSED_ON = "it passes on the column %s, whose case the table ignores, but the next job does "
+   .. "not. Put mill.lower around it, or tostring if the case should matter"
 local COMPARED = "it compares the column %s byte for byte, but the table ignores its case. Write "
    .. "mill.lower(%s), with the other side in lower case too; or tostring if the case should matter"
 
@@ -115,6 +117,22 @@ local function compared_in_output(finder, node)
    return found
 end
 
+--- Add the columns that an output with `feeds_job` writes.
+---@param list tidemill.CaseDoubt[]
+---@param finder table
+---@param node table
+local function add_passed(list, finder, node)
+   local columns, seen = {}, {}
+   for _, row in ipairs(node.feeds_job and finder.traced:trace(node.input).rows or {}) do
+      if node.input.keyed then finder:add_operands(columns, row.key, seen) end
+      finder:add_operands(columns, row.value, seen)
+   end
+   for term, of_table in pairs(finder.rows) do
+      if seen[term] then table.insert(columns, { node = of_table, name = "*" }) end
+   end
+   M.add(list, node, columns, PASSED_ON)
+end
+
 --- Add the comparisons of columns in all functions of a plan.
 ---@param list tidemill.CaseDoubt[]
 ---@param finder table
@@ -128,6 +146,7 @@ function M.add_comparisons(list, finder, plan)
          finder:add_operands(columns, term, {})
       end
       M.add(list, output.node, columns, COMPARED)
+      add_passed(list, finder, output.node)
    end
    for _, node in ipairs((collections.reached(ends, inputs.of))) do
       local columns = {}

@@ -50,7 +50,7 @@ In this script, replace those steps with
 ---@param source table
 ---@return string lines of both scripts
 function M.show(plan, source)
-   local readers = graph.find_readers(plan.job, graph.find_needed(plan.job))
+   local readers = graph.find_readers(source.job, graph.find_needed(source.job))
    local brokers, text = plan.cluster.brokers, {}
    for i, cut in ipairs(find_cuts(source, readers)) do
       local topic = ("%s.%s"):format(plan.name, cut.name or source.name or "input" .. cut.id)

@@ -5,6 +5,13 @@ return {
    needs = {
       "formats/json", "operators/changes", "operators/whole_batches", "operators/windows",
    },
+   cluster_limits = {
+      {
+         of = '`format = "stream"` of an output whose rows have an event time',
+         way = 'Write `format = "json"` with the time in a field, and give the reader its own '
+            .. "`event_time`.",
+      },
+   },
    kinds = { row_view = { "stream" } },
    code = { formats = "format", cluster_feeding = "feeding" },
    formats = { stream = { order = 15, group = "stream_input" } },

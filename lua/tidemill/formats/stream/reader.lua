@@ -2,6 +2,7 @@
 ---
 ---     source ─► read_stream ─► [latest, for changing rows]
 local abi = require "tidemill.abi"
+local dates = require "tidemill.api.dates"
 local event_time = require "tidemill.api.operators.event_time"
 local holds_of = require "tidemill.formats.stream.holds"
 local options = require "tidemill.api.options"
@@ -121,7 +122,9 @@ local function write_time(w, node, line)
    w.time = w:fresh("time")
    w:add("local %s = %s", w.time, node.windowed and w.window.last .. " - 1"
       or ("%s.withdrawn and 0 or check_time(%s.time, 'time')"):format(line, line))
-   event_time.write_largest(w, w:upvalue("event" .. node.id, { kind = "event", node = node }), w.time)
+   dates.write_watch(w, node, w.time)
+   local event = w:upvalue("event" .. node.id, { kind = "event", node = node })
+   event_time.write_largest(w, event, w.time)
 end
 
 ---@param w table

@@ -163,7 +163,7 @@ function M.envelope(what, checked)
       if input.changes then check_changes(what, input) end
       function node.target_of() return target_of(holds) end
       node.wants_time, node.tells_of = holds.timed, holds.timed and input or nil
-      node.explained = ("holds = %q"):format(holds_of.text(holds))
+      node.feeds_job, node.explained = true, ("holds = %q"):format(holds_of.text(holds))
       node.tells_loading = holds.for_ms and not holds.windowed
       node.settings.note_begins, node.settings.has_changes = beginning(holds), holds.for_ms and true
       node.refuse_cluster = holds.timed and refuse_time or node.refuse_cluster
