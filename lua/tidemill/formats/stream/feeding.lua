@@ -40,7 +40,6 @@ end
 
 local LINES = [[
 
-
 Let that job have the steps up to %s, and then
    :to_kafka { brokers = %q, topic = %q, format = "stream" }
 In this script, replace those steps with
