@@ -19,7 +19,7 @@ from test_cluster_connectors import Posts
 PAGE = (REPOSITORY / "docs/reference/cluster.md").read_text()
 ROWS = dict(re.findall(r"^\| (.*?) \| (.*) \|$", PAGE.split("<!-- cluster -->")[1].split("<!--")[0],
                        re.MULTILINE)[1:])
-FOLLOWED = ["Any source but"]  # by the tests of the format "stream"
+FOLLOWED = ["Any source but", '`format = "stream"`']  # by test_cluster_fed.py
 FEW = WORDS[:6]
 
 

@@ -91,6 +91,7 @@ end
 
 --- Comparisons with the name of a format that stay, each with its reason.
 local STAYING = {
+   ["lua/tidemill/tools/saving.lua"] = { ['kind == "stream"'] = "a stream of the prompt" },
    ["lua/tidemill/tools/tester/steps.lua"] = {
       ['node.messages.key == "json"'] = "the form of a message's key, which needs no format's room",
    },

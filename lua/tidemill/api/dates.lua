@@ -233,8 +233,9 @@ end
 ---@param time string code
 function M.write_watch(w, node, time)
    if not node.dates then return end
-   w:add("if %s.is_open then %s(%s) end", w:made("midnights" .. node.id, node, make_placer, "watch"),
-      w:made("see_number" .. node.id, node, make_placer, "see_number"), time)
+   local watch = w:made("midnights" .. node.id, node, make_placer, "watch")
+   local see = w:made("see_number" .. node.id, node, make_placer, "see_number")
+   w:add("if %s.is_open then %s(%s) end", watch, see, time)
 end
 
 return M

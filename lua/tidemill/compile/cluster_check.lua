@@ -96,12 +96,13 @@ local function check_own_rules(node, cluster)
    if reason then refuse(node, "%s", reason) end
 end
 
---- A room's code for "cluster_feeding" has `show(plan, source)`, which gives the lines to write.
+--- A room's code for "cluster_feeding" has `show`, which gives the lines to write.
 local function check_source(node, plan)
    if rooms.can(node.kind).in_cluster ~= "direct" then
       local feeding = rooms.code("cluster_feeding")[1]
+      local readers = graph.find_readers(node.job, graph.find_needed(node.job))
       refuse(node, "instances can share only job:kafka; let another job copy this input into a "
-         .. "topic%s", feeding and "." .. feeding.show(plan, node) or "")
+         .. "topic%s", feeding and "." .. feeding.show(plan, node, readers) or "")
    end
    check_own_rules(node, plan.cluster)
 end

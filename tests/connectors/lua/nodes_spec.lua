@@ -29,6 +29,7 @@ end)
 it("a cluster refuses the source, and takes the output", function()
    local check = require("tidemill.compile.cluster_check").check
    local plan = half.plan(C .. "job:from(c):to(c)", allowed())
+   plan.cluster = { brokers = "127.0.0.1:1" }
    assert.matches("another job copy this input into a topic", half.failure(check, plan))
    plan.sources = {}
    check(plan)

@@ -83,7 +83,8 @@ local function cut_graph()
          links[#links + 1] = ("%s = link(%q, %s)\n"):format(name, name, name)
       end
    end
-   graph.lua = ("form = 1\n%s%sif is_feeder then return end\n%s"):format(head, table.concat(links), tail)
+   graph.lua = ("form = 1\n%s%sif is_feeder then return end\n%s")
+      :format(head, table.concat(links), tail)
    graph.sql = graph.sql:gsub(":form", 1)
 end
 
@@ -93,8 +94,9 @@ function M.script()
    local file = assert(io.open(folder .. "/changes_job.lua"))
    local text = file:read("*a")
    file:close()
-   text = ("%s(%s, %s, function(form, latest, debezium, totals, write, link, is_feeder)\n%s\nend)\n")
-      :format(text:gsub("\n$", ""), graph.is_timed, kind == "fed", graph.lua)
+   local parameters = "form, latest, debezium, totals, write, link, is_feeder"
+   text = ("%s(%s, %s, function(%s)\n%s\nend)\n")
+      :format(text:gsub("\n$", ""), graph.is_timed, kind == "fed", parameters, graph.lua)
    if kind ~= "fed" then return text end
    file = assert(io.open("w/job.lua", "w"))
    assert(file:write((text:gsub("local given = {}", FEEDER:format(random(2, 10) * 100)))))

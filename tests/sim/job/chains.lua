@@ -255,7 +255,8 @@ local function cut_at(case, number, place)
       reader = ("s = s%s\n%s"):format(step:sub(place + 1), case.body:sub(#whole + 1)) }
    local writer = plan(case, cut.writer)
    cut.holds = writer and writer.outputs[1].node.settings.note_begins:match('"holds":"(.*)"')
-   local reader = cut.holds and plan(setmetatable({ holds = cut.holds }, { __index = case }), cut.reader)
+   local reader = cut.holds
+      and plan(setmetatable({ holds = cut.holds }, { __index = case }), cut.reader)
    local needs = reader and judge(reader, false)
    return needs and cut, needs
 end

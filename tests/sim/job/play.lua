@@ -116,7 +116,7 @@ local function pass_parts(case, count)
 end
 
 local function write_round(case, lanes, number)
-   -- The last file tells that the input has ended, which a live reader takes for time that has passed.
+   -- The last file tells that the input has ended, which a live reader takes for passed time.
    if case.parts then pass_parts(case, (#case.parts - 1) * (number + 1) / (#case.rounds + 1)) end
    for _, lane in ipairs(lanes) do
       local lines = case.parts and lane.source == "a" and {} or lines_of(case, lane, number)

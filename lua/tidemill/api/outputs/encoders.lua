@@ -32,7 +32,7 @@ local CODE = format_kinds.code("formats")
 
 ---@class tidemill.EnvelopeWriters
 ---@field line RowWriter
----@field key? fun(b: ffi.cdata*, k: any, first: number?, last: number?) JSON that names a changing row
+---@field key? fun(b: ffi.cdata*, k: any, first: number?, last: number?) names a changing row
 ---@field withdraws fun(v: any): any whether the row is a withdrawal
 
 ---@param what string
@@ -88,7 +88,9 @@ function M.check(what, schema, given, are_messages)
    refuse_other_options(what, schema, checked)
    if not code.encoder then
       if checked.frame then options.fail("%s: frame is an option of binary formats", what) end
-      if code.envelope then checked.format, checked.envelope = "json", code.envelope(what, checked) end
+      if code.envelope then
+         checked.format, checked.envelope = "json", code.envelope(what, checked)
+      end
       return checked, nil
    end
    local frame = choose_frame(what, checked, can, are_messages)

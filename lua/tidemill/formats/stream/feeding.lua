@@ -1,7 +1,7 @@
 --- Says how a single job feeds a cluster with a source that instances cannot share
 --- (compile/cluster_check.lua).
-local graph = require "tidemill.compile.graph"
 local holds = require "tidemill.formats.stream.holds"
+local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
@@ -24,7 +24,7 @@ end
 
 --- The steps whose streams the cluster needs.
 ---@param source table
----@param readers table as graph.find_readers gives them
+---@param readers table as compile/graph.lua finds them
 ---@return table[] nodes
 local function find_cuts(source, readers)
    local first = decoded(source, readers)
@@ -47,15 +47,16 @@ In this script, replace those steps with
 
 ---@param plan table
 ---@param source table
+---@param readers table
 ---@return string lines of both scripts
-function M.show(plan, source)
-   local readers = graph.find_readers(source.job, graph.find_needed(source.job))
+function M.show(plan, source, readers)
    local brokers, text = plan.cluster.brokers, {}
    for i, cut in ipairs(find_cuts(source, readers)) do
       local topic = ("%s.%s"):format(plan.name, cut.name or source.name or "input" .. cut.id)
       local held = holds.of(cut)
       held.for_ms = cut.gives_versions and math.huge or held.for_ms
-      text[i] = LINES:format(graph.label(cut), brokers, topic, brokers, topic, holds.text(held))
+      text[i] = LINES:format(step_names.label(cut), brokers, topic, brokers, topic,
+         holds.text(held))
    end
    return table.concat(text)
 end

@@ -8,7 +8,7 @@ local stream = {}
 local function reader() return require "tidemill.formats.stream.reader" end
 local function writer() return require "tidemill.formats.stream.writer" end
 
-local WHERE = "Each line of the stream has the text in its member \"holds\", and `tidemill explain` "
+local WHERE = 'Each line of the stream has the text in its member "holds", and `tidemill explain` '
    .. "shows it at the writer's output"
 
 ---@param what string
@@ -30,8 +30,8 @@ local function check_order(what, given)
    local is_several = type(given.topics) == "table" and given.topics[2] ~= nil
       or what == "kafka" and given.topics == nil or given.recursive
    if is_several then
-      options.fail("%s: a stream is one folder or one topic. Read each with a source of its own, and "
-         .. "combine them with union", what)
+      options.fail("%s: a stream is one folder or one topic. Read each with a source of its own, "
+         .. "and combine them with union", what)
    elseif given.message_key then
       options.fail('%s: the keys of a stream are in its lines; remove key', what)
    end
@@ -42,8 +42,8 @@ end
 ---@param is_file boolean
 function stream.check(what, given, is_file)
    if not (is_file or what == "kafka") then
-      options.fail('%s: format = "stream" is for file_stream and kafka, which keep the order of its '
-         .. "lines", what)
+      options.fail('%s: format = "stream" is for file_stream and kafka, which keep the order of '
+         .. "its lines", what)
    end
    check_order(what, given)
    given.needs_tombstones = check_holds(what, given).for_ms ~= nil or nil
@@ -59,7 +59,8 @@ function stream.envelope(what, checked) return writer().envelope(what, checked) 
 ---@param members table
 ---@return string
 function stream.encode_input(given, members)
-   return records.json.encode(records.with(members, { stream = writer().VERSION, holds = given.holds }))
+   local first = { stream = writer().VERSION, holds = given.holds }
+   return records.json.encode(records.with(members, first))
 end
 
 return { stream = stream }

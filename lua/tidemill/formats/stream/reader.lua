@@ -135,8 +135,8 @@ local function write(w, node)
    local holds, line, k, v = node.stream_holds, w:fresh("line"), w:fresh("k"), w:fresh("v")
    w:add("local %s, %s, %s = %s", line, k, v, w.value)
    if w.keyed then
-      w:add("if %s == nil then %s = %s(%s) %s = %s.key else", line, line, made "tombstone", w.key, k,
-         line)
+      w:add("if %s == nil then %s = %s(%s) %s = %s.key else", line, line, made "tombstone", w.key,
+         k, line)
    end
    w:skip_if(node, ("%s(%s)"):format(made "check", line))
    if holds.keyed then w:add("%s = %s(%s)", k, w:constant("read_key", read_key), line) end
@@ -155,7 +155,8 @@ end
 local function lineage(t, node, row)
    local terms, line = t.terms, row.value
    return {
-      key = node.keyed and terms.field(line, "key") or terms.NIL, value = terms.field(line, "value"),
+      key = node.keyed and terms.field(line, "key") or terms.NIL,
+      value = terms.field(line, "value"),
       window = node.windowed and terms.field(line, "window") or terms.NIL,
       time = node.event and terms.field(line, "time") or terms.NIL,
    }

@@ -1,6 +1,6 @@
 --- Keeps the changing rows that a stream brings. It is the stage of latest(), whose key is a row's
---- key, or with ids the list of its id and its key. The id comes first, so the rows sort as they did
---- in the job that wrote them.
+--- key, or with ids the list of its id and its key. The id comes first, so the rows sort as they
+--- did in the job that wrote them.
 local ffi = require "ffi"
 local groups = require "tidemill.api.stages.groups"
 local latest = require "tidemill.operators.changes.latest"
@@ -55,15 +55,15 @@ function VARIANT.head() return HEAD end
 function VARIANT.describe(node)
    local described = latest.describe(node)
    described.bound = described.bound
-      and { advice = "it keeps each row of its stream: let the job that writes it withdraw old rows" }
+      and { advice = "it keeps each row of its stream: let its writer withdraw old rows" }
    described.settings.marked_table = not node.windowed and "" or nil
    return described
 end
 
 local VARIANT_WITH_IDS = setmetatable({ passes_keys = true }, { __index = VARIANT })
 
-local HISTORY_ADVICE = "Move the join into the job that writes the stream. Or let that job write the "
-   .. "events, and put latest() or debezium() here"
+local HISTORY_ADVICE = "Move the join into the job that writes the stream. Or let that job write "
+   .. "the events, and put latest() or debezium() here"
 
 ---@param stream table of read_stream
 ---@param holds tidemill.Holds

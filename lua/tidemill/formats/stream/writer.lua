@@ -97,8 +97,8 @@ end
 local function check_changes(what, input)
    local changes = input.changes
    if changes.has_events then
-      options.fail("%s: a union has both events and the changing rows of %s. Write each to a stream "
-         .. "of its own, and put the union into the reader", what, changes.from)
+      options.fail("%s: a union has both events and the changing rows of %s. Write each to a "
+         .. "stream of its own, and put the union into the reader", what, changes.from)
    elseif changes.expire_in then
       options.fail("%s: a stream cannot say that the ttl of %s has expired a key. To withdraw such "
          .. "keys, put :latest() straight after the aggregate; to keep their last results, put "

@@ -1,0 +1,120 @@
+"""A stream stays right while its jobs are reloaded, synced, repaired and restored."""
+import json
+import shutil
+
+import pytest
+
+import stepping
+from harness import check, check_equal
+from linked import T0, TIMED, Linked, last_rows, script
+from mistaken import Mistaken, table_of
+
+OPEN = 'events:key_by("id"):latest():filter(function(_, t) return t.open end):map_values("owner")'
+COUNTS = "s:map_keys(function(_, owner) return owner end):running():count()"
+
+
+def ticket(number, owner="ann", is_open=True):
+    return {"id": number, "owner": owner, "open": is_open}
+
+
+def counts(cut):
+    cut.once("reader", "--keep-open").exits(0)
+    return {json.loads(key)[0]: n for key, n in last_rows(cut.rows()).items()}
+
+
+def write(cut, *records):
+    cut.add(*records)
+    return cut.once("writer", "--keep-open").exits(0)
+
+
+@pytest.mark.parametrize("options", ['compress = "gzip"', 'roll = "1h"'])
+def test_files_may_be_compressed_or_rolled(place, options):
+    link = (f'to_files("mid", {{ format = "stream", {options} }})',
+            'file_stream("mid", { format = "stream", %s })')
+    cut = Linked(place, OPEN, COUNTS, "pairs changes", link=link)
+    for n in range(12):
+        write(cut, ticket(n), ticket(n - 1, "bob", n % 2 == 0))
+    check_equal(counts(cut), {"ann": 1, "bob": 6}, "the counts")
+
+
+def test_a_sync_gives_a_new_reader_the_rows_whose_files_are_gone(place):
+    cut = Linked(place, OPEN, COUNTS, "pairs changes")
+    write(cut, ticket(1), ticket(2), ticket(3, "bob"))
+    write(cut, ticket(2, is_open=False))
+    for path in (place / "mid").glob("part-*"):
+        path.unlink()
+    for _ in range(2):
+        place.run("sync", "writer").exits(0)
+        check_equal(counts(cut), {"ann": 1, "bob": 1}, "the counts")
+
+
+def test_an_edit_of_the_writer_corrects_the_reader(place):
+    cut = Linked(place, OPEN, COUNTS, "pairs changes")
+    cut.add(ticket(1), ticket(2, "bob"), ticket(3, "bob", False))
+    writer = stepping.start(place, "writer.lua")
+    writer.drain()
+    check_equal(counts(cut), {"ann": 1, "bob": 1}, "the counts")
+    cut.save_writer(OPEN.replace("t.open", 't.owner == "bob"'))
+    reload = place.start("reload", "writer")
+    while reload.is_running():
+        writer.advance()
+    reload.wait().exits(0)
+    writer.advance(5)
+    check_equal(counts(cut), {"bob": 2}, "the counts after the edit")
+
+
+def test_a_repair_of_the_writer_corrects_the_reader(place):
+    job = Mistaken(place, 'pairs:latest():to_files("mid", { format = "stream" })').go_wrong()
+    job.repair()
+    script(place, "reader", 'job:file_stream("mid", { format = "stream", holds = "pairs changes" })'
+                            ':to_files("reader")')
+    place.run("run", "--once", "reader.lua").exits(0)
+    rows = [json.loads(line) for path in sorted((place / "reader").glob("part-*"))
+            for line in path.read_text().splitlines()]
+    job.check_table(table_of(rows))
+
+
+def test_a_writer_from_a_backup_repeats_no_event_unasked(place):
+    cut = Linked(place, "events", 's:map("id")', "records")
+    write(cut, ticket(1))
+    place.run("backup", "-q", "writer", "saved").exits(0)
+    write(cut, ticket(2))
+    shutil.rmtree(place / ".tidemill")
+    place.run("restore", "saved", "--data", ".tidemill/writer").exits(0)
+    cut.once("writer", "--keep-open").exits(3).says("--publish-again")
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [1, 2], "the rows")
+
+
+TOO_FEW = ('s:map_keys(function() return "all" end):running():count()'
+           ':alert { when = function(n) return n < 6 end }')
+
+
+@pytest.mark.gate
+def test_the_readers_alert_waits_until_the_writer_has_loaded_its_table(place):
+    cut = Linked(place, OPEN, TOO_FEW, "pairs changes", source="max_records_per_batch = 2",
+                 reading="max_records_per_batch = 1")
+    cut.add(*[ticket(n) for n in range(6)])
+    reader = stepping.start(place, "reader.lua", "--data", "r")
+    writer = stepping.start(place, "writer.lua", "--data", "w")
+    for _ in range(5):
+        reader.advance(8)
+        writer.advance()
+    check_equal(cut.rows(), [], "the alerts during the first rows")
+    cut.add(ticket(0, is_open=False))
+    writer.drain()
+    reader.advance(8)
+    check_equal(len(cut.rows()), 1, "the alerts afterwards")
+
+
+def test_dates_that_meet_another_zone_are_warned_of(place):
+    days = 's:key_by("id"):tumbling("1d", { zone = "America/New_York" }):count()'
+    cut = Linked(place, TIMED, days, "records time")
+    write(cut, *[{"t": "2024-05-01", "id": 1}] * 3)
+    cut.once("reader").exits(0).says("give the writer's event_time the window's zone")
+    for folder in ".tidemill", "mid", "reader":
+        shutil.rmtree(place / folder)
+    cut = Linked(place, 'events:event_time("t", { zone = "America/New_York" })', days, "records time")
+    cut.once("writer").exits(0)
+    cut.once("reader").exits(0).says_not("midnight")
+    check(cut.rows()[0][2]["start_ms"] == T0 - 6 * 3600000, "the day is {}", cut.rows())

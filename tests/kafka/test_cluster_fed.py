@@ -1,0 +1,189 @@
+"""A single job feeds other jobs and clusters through a topic, with format = "stream"."""
+import collections
+import json
+import random
+import re
+import shutil
+import signal
+import subprocess
+import time
+
+import pytest
+
+import broker
+from copying import read_settled
+from followed import Database
+from harness import RELEASE, check, check_equal, wait_until
+from instances import Counting
+from linked import T0, TIMED, Linked, last_rows, script
+from mail_server import serve
+
+
+def link_through(kafka, topic):
+    common = f'brokers = "{kafka.address}", format = "stream"'
+    return (f'to_kafka {{ {common}, topic = "{topic}" }}',
+            f'kafka {{ {common}, topics = "{topic}", %s }}')
+
+
+@pytest.mark.parametrize("head,tail,holds", [
+    ("", ':map_keys("user")', "pairs changes"), (':map_keys("user")', "", "pairs changes ids")])
+def test_a_compacted_topic_has_the_current_rows(place, head, tail, holds):
+    kafka, chance = broker.shared(), random.Random(1)
+    topic, orders = kafka.topic(3, {"cleanup.policy": "compact"}), {}
+    cut = Linked(place, 'events:key_by("id"):latest():filter(function(_, o) return o.n > 2 end)' + head,
+                 f's{tail}:running():sum("n")', holds, link=link_through(kafka, topic))
+    for _ in range(3):
+        records = [{"id": chance.randrange(20), "user": chance.choice("abc"), "n": chance.randrange(9)}
+                   for _ in range(30)]
+        orders.update({r["id"]: r for r in records})
+        cut.add(*records)
+        cut.once("writer", "--keep-open").exits(0)
+        messages = read_settled(kafka, topic)
+        cut.once("reader", "--keep-open").exits(0)
+    sums = collections.Counter()
+    for r in orders.values():
+        sums[json.dumps([r["user"]])] += r["n"] * (r["n"] > 2)
+    check_equal(last_rows(cut.rows()), dict(+sums), "the sums")
+    kept = [json.loads(value) for value in {m.key(): m.value() for m in messages}.values() if value]
+    check_equal(sorted(line["value"]["id"] for line in kept if "value" in line),
+                sorted(key for key, r in orders.items() if r["n"] > 2), "what compaction keeps")
+
+
+def cluster_script(job, body):
+    job.place.write("job.lua", f"""local mill = require "tidemill.v2"
+local brokers = "{job.kafka.address}"
+local job = mill.job("{job.name}", {{ batch = "200ms", workers = 1,
+   cluster = {{ brokers = brokers, session_timeout = "6s" }} }})
+{body}
+return job
+""")
+
+
+def advised_lines(job):
+    """@return for each stream, the feeder's line and the cluster's. Their topics then exist."""
+    said = job.place.run("run", "job.lua", "--data", "refused").exits(2).err
+    for topic in re.findall(r'topic = "(.*?)"', said):
+        job.kafka.create_topic(topic)
+    return list(zip(re.findall(r":to_kafka .*", said), re.findall(r"job:kafka \{.*", said)))
+
+
+def test_cluster_closes_windows_by_the_feeders_time_alone(place):
+    job = Counting(place, broker.shared())
+    source = 'job:file_stream("in", { format = "json" }):event_time("t", { max_delay = "5s", idle = "1s" })'
+    rest = f""":key_by("user"):tumbling("10s"):count():map(function(k, n) return k .. " " .. n end)
+        :to_kafka {{ brokers = brokers, topic = "{job.output}", format = "text" }}"""
+    cluster_script(job, source + rest)
+    (writes, reads), = advised_lines(job)
+    cluster_script(job, reads + rest)
+    script(place, "feeder", source + writes)
+    users = [f"u{n}" for n in range(40)]
+
+    def add(name, second, count):
+        lines = [json.dumps({"t": T0 + 1000 * second, "user": user}) + "\n" for user in users]
+        place.write(f"in/{name}", "".join(lines * count))
+
+    job.start("a")
+    job.start("b")
+    job.wait_for_shares()
+    add("1", 1, 1)
+    add("2", 16, 2)
+    place.run("run", "--once", "--keep-open", "feeder.lua").exits(0)
+    job.wanted += [f"{user} 1" for user in users]
+    job.check()
+    job.running.pop("a").kill()
+    job.wait_for_shares()
+    time.sleep(3)  # with the takeover, longer than the open window had left
+    add("3", 17, 1)
+    feeder = place.start("run", "feeder.lua")
+    job.wanted += [f"{user} 3" for user in users]  # the silence closes it
+    job.check()
+    feeder.signal(signal.SIGTERM).wait().exits(0)
+    job.stop("b")
+
+
+def test_cluster_cannot_write_a_time_but_its_way_on_works(place):
+    job = Counting(place, broker.shared())
+    events = f'local events = job:kafka {{ brokers = brokers, topics = "{job.name}", format = "json" }}\n'
+    writes, reads = link_through(job.kafka, job.output)
+    cluster_script(job, f"{events}{TIMED}:{writes}")
+    place.run("run", "job.lua", "--data", "refused").exits(2).says("its own event_time")
+    cluster_script(job, f'{events}{TIMED}:{writes.replace("stream", "json")}')
+    job.kafka.send(job.name, [json.dumps({"t": T0 + 1000 * n}) for n in range(20)])
+    job.start("a")
+    job.wait_until(lambda: len(job.rows()) == 20, "all rows have come")
+    job.stop("a")
+    script(place, "reader", f"""job:{reads.replace("stream", "json") % ""}
+        :event_time("t", {{ max_delay = "1m" }}):key_by(function() return "all" end)
+        :tumbling("10s"):count():map(function(_, n) return n end):to_stdout()""")
+    check_equal(place.run("run", "--once", "reader.lua").exits(0).out.split(), [b"10"] * 2, "the counts")
+
+
+def test_the_feeder_warns_of_a_column_whose_case_is_ignored(place):
+    db = Database("CREATE EXTENSION citext; CREATE TABLE t (id int PRIMARY KEY, mail citext);"
+                  "INSERT INTO t VALUES (1, 'A')")
+    for step, is_warned in ("", True), (":map_values(function(r) return mill.lower(r.mail) end)", False):
+        script(place, "feeder", f"""job:postgres {{ url = "{db.url()}", slot = "{db.slot}" }}
+            :table("t"){step}:to_files("mid", {{ format = "stream" }})""")
+        said = place.run("run", "--once", "feeder.lua").exits(0).err
+        check(('"mail", whose case' in said) == is_warned, "the job said {}", said)
+
+
+BANK = """
+local totals = history:map_keys("aid"):join(accounts)
+   :map_to_pair(function(_, v) return v.left.tid, v.left.delta + %d * v.right.abalance end)
+   :running():sum()
+totals:to_postgres { url = "%s", table = "joined", key = "tid", value = "n", create = true }
+history:map_keys("tid"):running():count():alert { when = function(n) return n >= 20 end }:named("busy")
+   :to_email { url = "smtp://127.0.0.1:%d", from = "m@x.org", to = "a@x.org",
+      body = function(k) return "teller=" .. k end }"""
+JOINED = """SELECT tid, sum(delta + 2 * abalance) FROM pgbench_history JOIN pgbench_accounts USING (aid)
+    GROUP BY 1 ORDER BY 1"""
+
+
+@pytest.mark.slow
+def test_cluster_follows_pgbench_through_ten_kills_and_a_reload(place):
+    job, db, chance = Counting(place, broker.shared()), Database(), random.Random(1)
+    pgbench = str(db.server.programs / "pgbench")
+    subprocess.run([pgbench, "-i", "-q", db.url()], check=True, capture_output=True)
+    db.run("ALTER TABLE pgbench_history REPLICA IDENTITY FULL")
+    shop = f'local shop = job:postgres {{ url = "{db.url()}", slot = "{db.slot}" }}\n'
+    tables = ['shop:table("pgbench_history")', 'shop:table("pgbench_accounts")']
+    with serve() as box:
+        def save(streams, factor, before=""):
+            cluster_script(job, f"{before}local history, accounts = {', '.join(streams)}"
+                           + BANK % (factor, db.url(), box.port))
+        save(tables, 1, shop)
+        writes, reads = zip(*advised_lines(job))
+        save(reads, 1)
+        script(place, "feeder", shop + "\n".join(map(str.__add__, tables, writes)), 'batch = "200ms"')
+
+        def start(name):
+            job.running[name] = place.start("run", "feeder.lua" if name == "feeder" else "job.lua",
+                                            "--data", name, program=RELEASE)
+
+        def table():
+            is_there = db.one("SELECT to_regclass('joined') IS NOT NULL")
+            return db.run("SELECT tid::int, n::bigint FROM joined ORDER BY 1") if is_there else []
+
+        writer = place.start("-n", "-c", 2, "-R", 100, "-T", 3000, db.url(), program=pgbench)
+        for name in "feeder", "a", "b", "c":
+            start(name)
+        for kill, name in enumerate(["feeder", "a", "b", "feeder", "c"] * 2):
+            before = table()
+            job.wait_until(lambda: table() not in ([], before), "the table changes")  # noqa: B023
+            if kill == 5:
+                save(reads, 2)
+                job.wait_until(lambda: place.run("reload", "--data", "a").code == 0, "it reloads")
+            time.sleep(2 * chance.random())
+            job.running.pop(name).kill()
+            if name == "c":
+                shutil.rmtree(place / name)
+            start(name)
+        writer.kill()
+        wait_until(lambda: not db.run("SELECT FROM pg_stat_activity WHERE application_name = 'pgbench'"),
+                   "pgbench has left")
+        job.wait_until(lambda: table() == db.run(JOINED), "the table equals the server's query")
+        tellers = {f"teller={tid}" for tid, _ in table()}
+        job.wait_until(lambda: {w for m in box.mails for w in m.text.split()} == tellers,
+                       "each teller's alert is mailed")
+        print(f"# pgbench: {db.one('SELECT count(*) FROM pgbench_history')} transactions")
