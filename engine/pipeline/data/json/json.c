@@ -295,6 +295,17 @@ int json_add_key(struct buffer *b, const void *key, size_t size)
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
+/* @return 64 or more: it is no letter of the alphabet */
+static uint32_t base64_digit(char letter)
+{
+    uint32_t c = (uint8_t)letter;
+    uint32_t sign = c == '+' ? 62 : c == '/' ? 63 : 64;
+    return c - 'A' < 26   ? c - 'A'
+           : c - 'a' < 26 ? c - 'a' + 26
+           : c - '0' < 10 ? c - '0' + 52
+                          : sign;
+}
+
 size_t json_read_base64(const char *text, size_t size, uint8_t *into)
 {
     if (size % 4 != 0) {
@@ -306,11 +317,11 @@ size_t json_read_base64(const char *text, size_t size, uint8_t *into)
     size_t count = 0;
     uint32_t bits = 0;
     for (size_t i = 0; i < size; i++) {
-        const char *letter = memchr(alphabet, text[i], sizeof alphabet - 1);
-        if (letter == NULL) {
+        uint32_t digit = base64_digit(text[i]);
+        if (digit >= 64) {
             return SIZE_MAX;
         }
-        bits = bits << 6 | (uint32_t)(letter - alphabet);
+        bits = bits << 6 | digit;
         if (i % 4 > 0) {
             into[count++] = (uint8_t)(bits >> (6 - i % 4 * 2));
         }
@@ -322,18 +333,19 @@ void json_add_base64(struct buffer *b, const void *bytes, size_t size)
 {
     const uint8_t *in = bytes;
     add_byte(b, '"');
-    for (size_t i = 0; i < size; i += 3) {
+    if (buffer_reserve(b, (size + 2) / 3 * 4) != 0) {
+        return;
+    }
+    char *four = b->data + b->size;
+    b->size += (size + 2) / 3 * 4;
+    for (size_t i = 0; i < size; i += 3, four += 4) {
         size_t left = size - i;
         uint32_t v = (uint32_t)in[i] << 16 | (left > 1 ? (uint32_t)in[i + 1] << 8 : 0) |
                      (left > 2 ? in[i + 2] : 0);
-        char four[4] = {alphabet[v >> 18], alphabet[v >> 12 & 63], '=', '='};
-        if (left > 1) {
-            four[2] = alphabet[v >> 6 & 63];
-        }
-        if (left > 2) {
-            four[3] = alphabet[v & 63];
-        }
-        mill_json_raw(b, four, sizeof four);
+        four[0] = alphabet[v >> 18];
+        four[1] = alphabet[v >> 12 & 63];
+        four[2] = (char)(left > 1 ? alphabet[v >> 6 & 63] : '=');
+        four[3] = (char)(left > 2 ? alphabet[v & 63] : '=');
     }
     add_byte(b, '"');
 }

@@ -14,10 +14,12 @@ local stream_values = require "tidemill.formats.stream.values"
 local views = require "tidemill.values.views"
 local writer = require "tidemill.formats.stream.writer"
 
-local ffi = abi.ffi
+local ffi, C = abi.ffi, abi.C
 local type, error = type, error
 local RECORD, LIST, EMPTY = abi.RECORD, abi.LIST, abi.EMPTY
-local cell_of, VERSION = views.record_cell, writer.VERSION
+local cell_of, text_field, VERSION = views.record_cell, views.text_field, writer.VERSION
+
+ffi.cdef 'int stream_memcmp(const char *, const char *, size_t) asm("memcmp");'
 
 local M = {}
 
@@ -69,7 +71,9 @@ local function make(linker, node)
 
    --- @return boolean whether the line is a note, and no row
    function made.check(line)
-      if line.holds ~= text or line.stream ~= VERSION then refuse(line, node, stop) end
+      local held, size = text_field(line, "holds")
+      local is_expected = size == #text and C.stream_memcmp(held, text, size) == 0
+      if not is_expected or line.stream ~= VERSION then refuse(line, node, stop) end
       local has_time = event and cell_of(line, "watermark").kind ~= EMPTY
       if not has_time and cell_of(line, "loading").kind == EMPTY then return false end
       mark(line.loading == true)
