@@ -17,6 +17,7 @@ from harness import RELEASE, check, check_equal, wait_until
 from instances import Counting
 from linked import T0, TIMED, Linked, last_rows, script
 from mail_server import serve
+from mistaken import Mistaken, table_of
 
 
 def link_through(kafka, topic):
@@ -44,9 +45,26 @@ def test_a_compacted_topic_has_the_current_rows(place, head, tail, holds):
     for r in orders.values():
         sums[json.dumps([r["user"]])] += r["n"] * (r["n"] > 2)
     check_equal(last_rows(cut.rows()), dict(+sums), "the sums")
-    kept = [json.loads(value) for value in {m.key(): m.value() for m in messages}.values() if value]
+    kept = [json.loads(value) for value in {m.key(): m.value() for m in messages}.values()]
     check_equal(sorted(line["value"]["id"] for line in kept if "value" in line),
                 sorted(key for key, r in orders.items() if r["n"] > 2), "what compaction keeps")
+
+
+def test_a_repair_and_a_new_data_directory_keep_the_reader_of_a_topic_right(place):
+    kafka = broker.shared()
+    topic, events = kafka.topic(), kafka.topic()
+    job = Mistaken(place, f"pairs:latest():{link_through(kafka, topic)[0]}", topic).go_wrong()
+    job.repair()
+    read_settled(kafka, topic)
+    script(place, "reader", "job:" + link_through(kafka, topic)[1] % 'holds = "pairs changes"'
+           + ":to_stdout()")
+    out = place.run("run", "--once", "reader.lua").exits(0).out
+    job.check_table(table_of(map(json.loads, out.splitlines())))
+
+    cut = Linked(place, "events", "s", "records", link=link_through(kafka, events))
+    cut.once("writer").exits(0)
+    cut.once("writer", "--fresh").exits(3).says(f"go on with --adopt kafka:{events}")
+    cut.once("writer", "--adopt", f"kafka:{events}").exits(0)
 
 
 def cluster_script(job, body):
@@ -116,6 +134,24 @@ def test_cluster_cannot_write_a_time_but_its_way_on_works(place):
         :event_time("t", {{ max_delay = "1m" }}):key_by(function() return "all" end)
         :tumbling("10s"):count():map(function(_, n) return n end):to_stdout()""")
     check_equal(place.run("run", "--once", "reader.lua").exits(0).out.split(), [b"10"] * 2, "the counts")
+
+
+def test_cluster_writes_a_stream_to_a_topic_and_not_to_a_folder(place):
+    job = Counting(place, broker.shared())
+    counts = f'job:kafka {{ brokers = brokers, topics = "{job.name}" }}:key_by(tostring):running():count():'
+    writes, reads = link_through(job.kafka, job.output)
+    cluster_script(job, counts + 'to_files("mid", { format = "stream" })')
+    place.run("run", "job.lua", "--data", "refused").exits(2).says("write the stream with to_kafka")
+    cluster_script(job, counts + writes)
+    script(place, "reader", "job:" + reads % 'holds = "pairs changes"'
+           + ':map_keys(function() return "all" end):running():sum():values():to_stdout()')
+    job.start("a")
+    job.start("b")
+    reader = place.start("run", "reader.lua")
+    for total in b"200", b"400":
+        job.send().wait_until(lambda: reader.out().split()[-1:] == [total], "the sum")  # noqa: B023
+    job.stop("a")
+    job.stop("b")
 
 
 def test_the_feeder_warns_of_a_column_whose_case_is_ignored(place):

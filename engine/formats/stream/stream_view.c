@@ -1,5 +1,5 @@
 /*
- * The row view of a stream in a folder. A line of a changing row replaces the line that begins with
+ * The row view of a stream. A line of a changing row replaces the line that begins with
  * the same members, up to those that may change: its reader keeps one row for them.
  */
 #include <math.h>
@@ -46,6 +46,22 @@ static void json(struct row_view *v, struct slice row, struct buffer *into)
     mill_json_raw(into, row.data, row.size);
 }
 
+/* A row's place depends on the other rows that its record has given. */
+static bool content(struct row_view *v, struct slice row, struct buffer *into)
+{
+    (void)v;
+    struct mill_cursor c;
+    struct json_item member;
+    (void)mill_json_begin(&c, row.data, row.size);
+    while (json_next_item(&c, &member)) {
+        if (!slice_is(member.name, "\"place\"")) {
+            mill_json_raw(into, member.name.data, member.name.size);
+            mill_json_raw(into, member.value.data, member.value.size);
+        }
+    }
+    return true;
+}
+
 static void add_name(struct slice row, const char *end, struct buffer *into)
 {
     struct slice name = read_line(row).name;
@@ -89,6 +105,7 @@ const struct row_view_ops row_view_stream = {
     .open = open_view,
     .of_meaning = (const char *const[]){"note_begins", NULL},
     .json = json,
+    .content = content,
     .key = key,
     .window = window,
     .deletes = deletes,

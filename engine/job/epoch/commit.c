@@ -165,9 +165,8 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
     OWNED_ROWS_READER reader = {0};
     commit_open_rows(c, output, &reader);
     uint64_t row_count = reader.row_count;
-    struct noted_rows noted = {.reader = &reader};
-    rows_init(&noted.before, c->job->outputs[output]->ops->framing, NULL, MIB);
-    rows_init(&noted.after, c->job->outputs[output]->ops->framing, NULL, MIB);
+    struct noted_rows noted;
+    noted_rows_init(&noted, c->job->outputs[output], &reader);
     time_notes_add(&c->time_notes, &c->times, epoch, output, &noted);
     if (output == c->job->graph->dead_letters) { /* it comes after the script's outputs */
         rows_reader_append(&reader, &c->misfits.letters);
@@ -182,8 +181,7 @@ static int prepare_output(struct commit *c, const struct epoch *epoch, uint32_t 
     } else if (c->job->graph->outputs[output].operator_id != 0) { /* not the engine's own */
         c->totals.rows += row_count;
     }
-    rows_deinit(&noted.before);
-    rows_deinit(&noted.after);
+    noted_rows_deinit(&noted);
     return rc;
 }
 

@@ -107,6 +107,24 @@ static void add_times(struct buffer *text, struct time_note *next, struct waterm
     add_time(text, "quiet_at", now.quiet_at_ms);
 }
 
+/* Notes share the outlet of the other rows, and their orders put them at its ends. */
+void noted_rows_init(struct noted_rows *rows, const struct output *o, struct rows_reader *reader)
+{
+    rows->reader = reader;
+    rows_init(&rows->before, o->ops->framing, NULL, MIB);
+    rows_init(&rows->after, o->ops->framing, NULL, MIB);
+    rows->before.outlet = reader->extent_count == 0 ? NULL : reader->extents[0].rows->outlet;
+    rows->before.leads = true;
+    rows->after.outlet = rows->before.outlet;
+    rows->after.order = UINT64_MAX;
+}
+
+void noted_rows_deinit(struct noted_rows *rows)
+{
+    rows_deinit(&rows->before);
+    rows_deinit(&rows->after);
+}
+
 static void write_note(const struct output *o, struct slice members, struct mill_rows *rows)
 {
     OWNED char *text = text_format("%s%.*s}", settings_text(&o->graph->settings, "note_begins"),

@@ -28,9 +28,13 @@ struct time_notes {
 
 struct noted_rows {
     struct rows_reader *reader;
-    struct mill_rows before; /**< empty, with the output's framing, like the next */
+    struct mill_rows before;
     struct mill_rows after;
 };
+
+/** @param reader  has the output's rows; it may be read until noted_rows_deinit */
+void noted_rows_init(struct noted_rows *rows, const struct output *o, struct rows_reader *reader);
+void noted_rows_deinit(struct noted_rows *rows);
 
 /** A run of an epoch begins. */
 void time_notes_begin(struct time_notes *n, const struct times *t, const struct epoch *epoch);

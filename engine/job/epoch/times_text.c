@@ -110,6 +110,12 @@ void times_add_cause(const struct job *job, const struct watermark_cause *cause,
 {
     (void)!buffer_append_text(b, ". The watermark was moved to ");
     add_time(b, cause->watermark_ms);
+    if (job->graph->events[cause->event].is_told && cause->mover != MOVED_BY_END) {
+        (void)!buffer_append_text(b,
+                                  " by the job that writes the stream; a larger max_delay or idle "
+                                  "in its event_time waits longer");
+        return;
+    }
     if (cause->follows_outage && cause->mover != MOVED_BY_END) {
         (void)!buffer_printf(b,
                              ", after a source had been down for longer than max_outage; "

@@ -57,7 +57,9 @@ static void pack_event(const struct runner *r, uint32_t index, const struct wate
     pack_number(into, "watermark", w->now_ms == WATERMARK_NONE ? 0 : (double)w->now_ms);
     pack_number(into, "max_delay_ms", (double)g->max_delay_ms);
     pack_number(into, "limit_ms", (double)g->idle_ms);
-    if (holder != NULL) {
+    if (g->is_told) {
+        pack_number(into, "is_told", 1);
+    } else if (holder != NULL) {
         pack_name(into, "holder");
         pack_holder(job, holder, into);
     }

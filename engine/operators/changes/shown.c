@@ -80,6 +80,12 @@ static int take_change(struct shown *s, const struct row_change *c, struct error
                         : row_writer_change(&s->writer, c->suffix, -1, (struct slice){NULL, 0}, e);
 }
 
+/* A deletion has no time. Its reader learns how far the input had come, as changes() would. */
+static uint64_t time_of_deletion(const struct group *g)
+{
+    return g->c->task->largest_ms > 0 ? (uint64_t)g->c->task->largest_ms : 0;
+}
+
 static int give_with_id(struct group *g, struct row row, uint32_t left, struct error *e)
 {
     struct change_version v;
@@ -90,7 +96,7 @@ static int give_with_id(struct group *g, struct row row, uint32_t left, struct e
     struct group_row given = {.key = v.key,
                               .id = slice_after(row.name, TIME_BYTES),
                               .window = v.window,
-                              .time_ms = v.time_ms,
+                              .time_ms = left == IS_GONE ? time_of_deletion(g) : v.time_ms,
                               .cells = &cell,
                               .cell_count = 1,
                               .left = left,
@@ -130,7 +136,7 @@ static int give(struct shown *s, struct group *g, const struct change_version *v
                 bool is_again, struct error *e)
 {
     struct mill_cell cell = cell_of_msgpack(v->value);
-    uint64_t time_ms = v->time_ms;
+    uint64_t time_ms = s->shows_time && left == IS_GONE ? time_of_deletion(g) : v->time_ms;
     if (s->tells_time) {
         time_ms = group_time_of_change(g, left == IS_GONE ? 0 : time_ms, v->window.end_ms != 0);
         time_ms = s->time_ms = time_ms > s->time_ms ? time_ms : s->time_ms;

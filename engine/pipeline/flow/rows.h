@@ -44,6 +44,7 @@ struct mill_rows {
     enum rows_framing framing;
     bool is_json;   /**< they leave the engine as JSON, and are made valid; set after rows_init */
     bool has_marks; /**< their decimals stay marked, for a table format; set after rows_init */
+    bool leads;     /**< they come before all others of their order; set after rows_init */
     bool is_hashed; /**< set after rows_init */
     uint64_t hash;  /**< if is_hashed: the sum of row_hash over all framed rows, in any order */
     struct buffer data; /**< rows since the last spill, and the row being written */

@@ -40,7 +40,7 @@ static void earn(struct watermark *w, const struct watermark_partition *p, int64
 }
 
 /* One instance of a cluster reads the notes, and no window closes before that instance agrees. The
- * others hear of its reach as a believed time, and propose the ends of their windows up to it. */
+ * others propose the ends of their windows up to the believed time, which is at least its reach. */
 void watermark_advance_told(struct watermark *w, bool has_more)
 {
     check(w->options.is_told);

@@ -27,6 +27,7 @@ struct file_extent {
     uint64_t offset;
     uint64_t checksum;
     uint32_t size;
+    bool leads;
 };
 
 struct extent_file {
@@ -112,6 +113,7 @@ static void note_extents(struct extent_file *f, const struct mill_rows *rows)
             .offset = f->size + at,
             .checksum = checksum_of(rows->data.data + at, end - at),
             .size = (uint32_t)(end - at),
+            .leads = rows->leads,
         };
         end = at;
     }
@@ -187,6 +189,9 @@ static int compare_extents(const void *left, const void *right)
     const struct file_extent *b = right;
     if (a->order != b->order) {
         return a->order < b->order ? -1 : 1;
+    }
+    if (a->leads != b->leads) {
+        return a->leads ? -1 : 1;
     }
     return (a->offset > b->offset) - (a->offset < b->offset);
 }

@@ -116,25 +116,24 @@ int output_open(const struct output_env *env, const struct graph_output *graph, 
     return rc;
 }
 
-static const struct row_view_ops *find_view(const struct graph_output *output,
-                                            const struct output_ops *ops)
+static const struct row_view_ops *find_envelope(const struct graph_output *output)
 {
-    const char *envelope = settings_text(&output->settings, "envelope");
-    for (const struct row_view_ops *const *view = row_view_kinds; *view != NULL; view++) {
-        if (ops->framing == ROWS_LINES && envelope != NULL &&
-            strcmp((*view)->envelope, envelope) == 0) {
-            return *view;
-        }
+    const char *name = settings_text(&output->settings, "envelope");
+    const struct row_view_ops *const *view = row_view_kinds;
+    while (*view != NULL && !(name != NULL && strcmp((*view)->envelope, name) == 0)) {
+        view++;
     }
-    return ops->view;
+    return *view;
 }
 
 struct row_view *row_view_create(const struct graph_output *output)
 {
     const struct output_ops *ops = output_ops_of(output);
-    const struct row_view_ops *view = find_view(output, ops);
+    const struct row_view_ops *envelope = find_envelope(output);
+    const struct row_view_ops *view =
+        envelope != NULL && ops->framing == ROWS_LINES ? envelope : ops->view;
     struct row_view *v = memory_zero(1, view->size);
-    *v = (struct row_view){.ops = view, .framing = ops->framing};
+    *v = (struct row_view){.ops = view, .envelope = envelope, .framing = ops->framing};
     row_view_open(v, output);
     return v;
 }

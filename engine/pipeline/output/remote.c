@@ -198,8 +198,33 @@ static bool is_inherited(const struct remote *r)
            remote_notes_is_former(env->disk, env->data_folder, r->mark.store_id);
 }
 
+/* Other jobs have made state of what a target with `has_readers` got. A store that begins anew
+ * would give them the same again. One that a cluster has left goes on where that stopped. */
+static bool misleads_readers(const struct remote *r)
+{
+    const struct settings *settings = &r->base.graph->settings;
+    bool goes_on = is_inherited(r) && r->base.env->epoch > 0;
+    bool may_adopt = settings_flag(settings, "may_be_adopted");
+    return settings_flag(settings, "has_readers") && verdict_of(r) == MARK_FOREIGN &&
+           r->mark.epoch > 0 && !goes_on && !(may_adopt && r->overrides[OVERRIDE_ADOPT]);
+}
+
+static int refuse_readers(const struct remote *r, struct error *e)
+{
+    OWNED char *word = text_shell_word(r->base.graph->target);
+    OWNED char *adopt = text_format(". If no record will come twice, go on with --adopt %s", word);
+    return error_set(e, MILL_EREFUSED,
+                     "%s has the rows of another data directory, or from before --fresh, and its "
+                     "readers would count both. Restore that data directory; or write to a new "
+                     "folder or topic, and start the readers with --fresh%s",
+                     word, settings_flag(&r->base.graph->settings, "may_be_adopted") ? adopt : "");
+}
+
 static int check_mark(struct remote *r, struct error *e)
 {
+    if (misleads_readers(r)) {
+        return refuse_readers(r, e);
+    }
     enum mark_verdict verdict = verdict_of(r);
     struct mark_bounds ours = bounds_of(r);
     bool is_refused = verdict != MARK_GOOD && verdict != MARK_UNUSED &&

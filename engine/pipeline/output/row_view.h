@@ -69,6 +69,8 @@ struct row_view_ops {
 
 struct row_view {
     const struct row_view_ops *ops;
+    /** Or NULL. For a kind whose rows contain lines: its content, window, deletes and deletion. */
+    const struct row_view_ops *envelope;
     struct graph_output output; /**< a copy */
     enum rows_framing framing;
     enum row_effect effect;

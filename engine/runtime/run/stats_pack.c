@@ -339,7 +339,8 @@ void stats_pack_basis(const struct job *job, const struct watermark *w, struct b
     OWNED char *name = holds ? times_name_partition(job, b->held.source, b->held.partition) : NULL;
     pack_text(into, "moved_by", w->now_ms == WATERMARK_NONE ? "" : movers[b->mover]);
     pack_number(into, "by_records", or_zero(w->earned_ms));
-    pack_number(into, "by_clock", b->runs_alone ? or_zero(b->clock_ms) : 0);
+    bool is_guess = w->options.is_told && job->options.share != NULL; /* watermark_advance_told */
+    pack_number(into, "by_clock", b->runs_alone && !is_guess ? or_zero(b->clock_ms) : 0);
     pack_number(into, "ahead_records", (double)b->held_count);
     pack_number(into, "ahead_time", holds ? (double)b->held.time_ms : 0);
     pack_text(into, "ahead_partition", holds ? name : "");

@@ -68,7 +68,9 @@ local function why_event_time(e)
    local at = e.watermark == 0 and "has no watermark yet"
       or "is at " .. printing.time(e.watermark) .. "; windows that end later are open"
    printing.line(("%s %s"):format(e.event_time, at))
-   if e.holder then
+   if e.is_told then
+      printing.line("   the job that writes its stream moves it; if it stands, ask that job why")
+   elseif e.holder then
       printing.line(("   %s holds it back: %s"):format(e.holder.name,
          describe_holder(e.holder, e.limit_ms)))
    end

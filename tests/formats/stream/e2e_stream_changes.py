@@ -86,6 +86,58 @@ def test_a_writer_from_a_backup_repeats_no_event_unasked(place):
     check_equal(cut.rows(), [1, 2], "the rows")
 
 
+@pytest.mark.parametrize("words", [["--fresh"], ["--data", "new"], ["--data", "new", "--adopt", "mid"]])
+def test_a_writer_that_starts_over_is_refused(place, words):
+    cut = Linked(place, OPEN, COUNTS, "pairs changes")
+    write(cut, ticket(1))
+    cut.once("writer", *words).exits(3).says("its readers would count both")
+    shutil.rmtree(place / "mid")
+    cut.once("writer", *words).exits(0)
+
+
+def test_a_sync_is_no_update(place):
+    cut = Linked(place, OPEN, "s:updates():keys()", "pairs changes")
+    write(cut, ticket(1))
+    for _ in range(2):
+        cut.once("reader", "--keep-open").exits(0)
+        place.run("sync", "writer").exits(0)
+    check_equal(cut.rows(), [1], "the updates")
+
+
+def test_a_repair_repeats_no_event_whose_place_has_moved(place):
+    items = TIMED + ':flat_map("items"):filter(function(i) return i.n >= %d end)'
+    cut = Linked(place, items % 5, 's:map("n")', "records time")
+    write(cut, {"t": T0, "items": [{"n": 1}, {"n": 100}]})
+    cut.save_writer(items % 0)
+    place.run("reload", "writer", "--since", "all", "--yes").exits(0)
+    cut.once("reader").exits(0)
+    check_equal(sorted(cut.rows()), [1, 100], "the rows")
+
+
+@pytest.mark.parametrize("head,holds", [
+    ("", "pairs time changes"), (":map_keys(function() return 1 end)", "pairs time changes ids")])
+def test_a_withdrawal_is_as_late_as_its_record(place, head, holds):
+    rows = ('events:event_time("t", { max_delay = "1h" })'
+            ":map_to_pair(function(e) return e.k, e.v or mill.null end):latest()")
+    tail = 's:changes():filter(function(c) return not c.new end):key_by("key")'
+    cut = Linked(place, rows + head, tail + ':tumbling("1m"):count()', holds)
+    cut.add({"k": "a", "v": 1, "t": T0})
+    cut.run_all("--keep-open")
+    cut.add({"k": "a", "t": T0 + 101000})
+    cut.run_all()
+    check_equal([row[2]["start_ms"] for row in cut.rows()], [T0 + 60000], "the window")
+    check_equal(cut.rows(), cut.rows("whole"), "the rows")
+
+
+@pytest.mark.gate
+def test_notes_stay_around_rows_that_do_not_fit_in_memory(place):
+    cut = Linked(place, TIMED + ':key_by("id"):latest()', "s", "pairs time changes")
+    write(cut, *[{"id": n, "t": T0, "pad": "x" * 20000} for n in range(600)])
+    lines = cut.rows("mid")
+    check_equal([("loading" in line, "watermark" in line) for line in lines],
+                [(True, False), *[(False, False)] * 600, (False, True)], "the kinds of the lines")
+
+
 TOO_FEW = ('s:map_keys(function() return "all" end):running():count()'
            ':alert { when = function(n) return n < 6 end }')
 

@@ -6,7 +6,7 @@ local plan = require "tidemill.compile.plan"
 local function advice(text)
    local job = half.load(([[local mill = require "tidemill.v2"
       local job = mill.job("j", { cluster = { brokers = "127.0.0.1:1" } })
-      local events = job:file_stream("in", { format = "json" })
+      local events = job:file_stream("in", { format = "json" }):named("in")
       local shop = job:postgres { url = "postgres://127.0.0.1:1/shop" }
       %s return job]]):format(text))
    local found, topics = {}, {}

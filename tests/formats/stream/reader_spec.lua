@@ -14,3 +14,8 @@ it("windows are refused without a time, and with_previous after calendar windows
    assert.matches("with_previous",
       half.plan_refusal(READ:format("pairs time calendar=day") .. ":with_previous():print()"))
 end)
+
+it("an alert on its windows is sent to the writer", function()
+   local alert = READ:format("pairs time tumbling=1m") .. ":alert { when = next }:print()"
+   assert.matches("put the alert there", half.failure(half.plan, alert, nil, 2))
+end)

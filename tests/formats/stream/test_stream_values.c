@@ -1,6 +1,7 @@
 /* Goal: the decimals of a record and all values survive a line, and wrong lines are refused. */
 #include <string.h>
 
+#include "base/bytes.h"
 #include "formats/stream/stream_values.h"
 #include "testing.h"
 
@@ -58,7 +59,7 @@ static void ids_sort_as_their_bytes(void **state)
     assert_true(slice_is(buffer_slice(&text), "009fa0"));
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_places_of_decimals_go_there_and_back),

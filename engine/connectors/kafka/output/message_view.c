@@ -1,6 +1,7 @@
 /*
  * The row view of to_kafka. A message with a key replaces the message with the same topic, key and
- * window, as the results of correct_for do. A tombstone deletes that message.
+ * window, as the results of correct_for do. A tombstone deletes that message. In an envelope, the
+ * value says what the window is, and whether it deletes.
  */
 #include <math.h>
 
@@ -117,9 +118,16 @@ static bool key(struct row_view *v, struct slice row, struct buffer *into)
     return true;
 }
 
+static bool content(struct row_view *v, struct slice row, struct buffer *into)
+{
+    return v->envelope != NULL && v->envelope->content(v, read_message(row).row.value, into);
+}
+
 static bool window(struct row_view *v, struct slice row, int64_t *start_ms)
 {
-    (void)v;
+    if (v->envelope != NULL) {
+        return v->envelope->window(v, read_message(row).row.value, start_ms);
+    }
     struct slice text = read_message(row).window[0];
     struct mill_cell start = text.size == 0 ? (struct mill_cell){0} : json_plain_cell(text);
     bool has_one = text.size > 0 && start.kind == MILL_NUMBER && fabs(start.num) < 0x1p62;
@@ -141,19 +149,22 @@ static bool outer_key(struct row_view *v, struct slice row, struct buffer *into)
 
 static bool deletes(struct row_view *v, struct slice row)
 {
-    (void)v;
-    return read_message(row).row.value.data == NULL;
+    struct slice value = read_message(row).row.value;
+    return v->envelope != NULL ? v->envelope->deletes(v, value) : value.data == NULL;
 }
 
 static void deletion(struct row_view *v, struct slice row, struct buffer *into)
 {
-    (void)v;
     struct message m = read_message(row);
+    OWNED_BUFFER value = {.max = ROW_VIEW_BYTES_MAX};
+    if (v->envelope != NULL) {
+        v->envelope->deletion(v, m.row.value, &value);
+    }
     size_t headers = m.window[0].data == NULL ? 0 : 2;
     mill_pack_array(into, (uint32_t)(3 + 2 * headers));
     msgpack_add_optional(into, m.row.topic);
     msgpack_add_optional(into, m.row.key);
-    mill_pack_nil(into);
+    msgpack_add_optional(into, (struct slice){value.data, value.size});
     for (size_t i = 0; i < headers; i++) {
         mill_pack_string(into, window_names[i], strlen(window_names[i]));
         msgpack_add_optional(into, m.window[i]);
@@ -167,6 +178,7 @@ const struct row_view_ops row_view_of_kafka = {
     .of_meaning = (const char *const[]){"key_schema", NULL},
     .of_shape = (const char *const[]){"value_schema", NULL},
     .json = json,
+    .content = content,
     .key = key,
     .key_json = key_json,
     .window = window,

@@ -33,7 +33,6 @@ local CODE = format_kinds.code("formats")
 ---@class tidemill.EnvelopeWriters
 ---@field line RowWriter
 ---@field key? fun(b: ffi.cdata*, k: any, first: number?, last: number?) names a changing row
----@field withdraws fun(v: any): any whether the row is a withdrawal
 
 ---@param what string
 ---@param frame any as the option `frame`; "line" for a line end

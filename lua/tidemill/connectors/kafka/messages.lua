@@ -251,14 +251,15 @@ function M.writer(form, tools)
    end
 end
 
---- Like M.writer, for a format with an envelope. A withdrawal is a tombstone.
+--- Like M.writer, for a format with an envelope. A withdrawal is a line too, since compaction
+--- would drop a tombstone before a reader that is down has seen it.
 ---@param form table
 ---@param writers tidemill.EnvelopeWriters
 ---@param tools table
 ---@return function
 function M.envelope_writer(form, writers, tools)
    local rows, text = tools.rows, tools.scratch
-   local write_key, write_line, withdraws = writers.key, writers.line, writers.withdraws
+   local write_key, write_line = writers.key, writers.line
    return function(b, v, k, first, last, filled)
       local start = C.mill_buffer_size(b)
       C.mill_json_raw(b, "\x93\xc0", 2) -- a list of three, and no topic
@@ -269,13 +270,9 @@ function M.envelope_writer(form, writers, tools)
       else
          C.mill_pack_nil(b)
       end
-      if withdraws(v) then
-         C.mill_pack_nil(b)
-      else
-         C.mill_buffer_clear(text)
-         write_line(text, v, k, first, last, filled)
-         C.mill_row_add_text(rows, text, true)
-      end
+      C.mill_buffer_clear(text)
+      write_line(text, v, k, first, last, filled)
+      C.mill_row_add_text(rows, text, true)
       local size = C.mill_buffer_size(b) - start + MESSAGE_OVERHEAD
       if size > form.bytes_max then refuse_size(size, form) end
    end

@@ -75,10 +75,13 @@ return function(given)
    local target = target_of(settings.topic, checked.id)
    if checked.envelope and form.topic then
       options.fail("to_kafka: a %s is one topic; give its name", checked.envelope.name)
+   elseif checked.envelope and checked.id then
+      options.fail("to_kafka: a %s has a topic of its own; remove id", checked.envelope.name)
    end
    return encoders.use_envelope({
       target = target, format = "message", detail = checked.format, settings = settings,
-      owns = target, if_shared = "write to %s; give one of them an id",
+      owns = target, if_shared = checked.envelope and "write to %s; give each a topic of its own"
+         or "write to %s; give one of them an id",
       takes_slices = messages.is_verbatim(form), refuse_cluster = cluster.refuse_output,
       make_writer = function(tools) return messages.writer(form, tools) end,
       row_readers = messages.readers(form), encoder = encoder,

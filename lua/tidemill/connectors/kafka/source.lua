@@ -102,11 +102,9 @@ return function(_, given)
    positions.follow(settings, "kafka:")
    local key = checked.key
    checked.key, checked.message_key = nil, key -- formats know a table's option of this name
-   formats.check_messages("kafka", checked)
-   key = key or checked.needs_tombstones and "text" or nil
    return {
       source = "kafka", target = "", detail = settings.topics or settings.pattern,
-      options = checked, settings = settings,
+      options = formats.check_messages("kafka", checked), settings = settings,
       messages = { key = key, topic = (settings.topics or ""):match("^[^,]*") }, keyed = key ~= nil,
       refuse_cluster = cluster.refuse_source,
       is_ordered = key ~= nil, -- print() could not sort messages that have no key

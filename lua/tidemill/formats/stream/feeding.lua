@@ -51,8 +51,10 @@ In this script, replace those steps with
 ---@return string lines of both scripts
 function M.show(plan, source, readers)
    local brokers, text = plan.cluster.brokers, {}
-   for i, cut in ipairs(find_cuts(source, readers)) do
-      local topic = ("%s.%s"):format(plan.name, cut.name or source.name or "input" .. cut.id)
+   local cuts = find_cuts(source, readers)
+   for i, cut in ipairs(cuts) do
+      local number = (#cuts > 1 or #plan.sources > 1) and cut.id or ""
+      local topic = ("%s.%s"):format(plan.name, cut.name or (source.name or "input") .. number)
       local held = holds.of(cut)
       held.for_ms = cut.gives_versions and math.huge or held.for_ms
       text[i] = LINES:format(step_names.label(cut), brokers, topic, brokers, topic,

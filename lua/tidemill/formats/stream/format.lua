@@ -13,14 +13,13 @@ local WHERE = 'Each line of the stream has the text in its member "holds", and `
 
 ---@param what string
 ---@param given table
----@return tidemill.Holds
 local function check_holds(what, given)
    if given.holds == nil then
       options.fail('%s: format = "stream" needs the option holds, such as holds = "pairs time". %s',
          what, WHERE)
+   elseif not require("tidemill.formats.stream.holds").read(given.holds) then
+      options.fail("%s: no stream holds %s. %s", what, options.show(given.holds), WHERE)
    end
-   return require("tidemill.formats.stream.holds").read(given.holds)
-      or options.fail("%s: no stream holds %s. %s", what, options.show(given.holds), WHERE)
 end
 
 --- A stream has one writer, and its lines have one order.
@@ -46,7 +45,7 @@ function stream.check(what, given, is_file)
          .. "its lines", what)
    end
    check_order(what, given)
-   given.needs_tombstones = check_holds(what, given).for_ms ~= nil or nil
+   check_holds(what, given)
    given.format, given.sent_as, given.order = "json", "stream", is_file and "name" or nil
 end
 

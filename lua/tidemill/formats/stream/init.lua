@@ -6,6 +6,7 @@ return {
       "formats/json", "operators/changes", "operators/whole_batches", "operators/windows",
    },
    cluster_limits = {
+      { of = '`format = "stream"` of `to_files`', way = "Write the stream with `to_kafka`." },
       {
          of = '`format = "stream"` of an output whose rows have an event time',
          way = 'Write `format = "json"` with the time in a field, and give the reader its own '

@@ -36,7 +36,7 @@ local function check_time(ms, name)
 end
 
 --- A line of another kind is not one bad record: all that follow it are like it.
----@param line table|ffi.cdata*
+---@param line ffi.cdata*
 ---@param node table
 ---@param stop fun(why: string)
 local function refuse(line, node, stop)
@@ -99,15 +99,6 @@ local function make(linker, node)
       end
       return value
    end
-
-   --- A topic has a withdrawal as a message without a value. Its key is the start of a line.
-   function made.tombstone(key)
-      local line = key and stream_values.read(key, #key)
-      if type(line) ~= "table" then line = {} end
-      if line.holds ~= text or line.stream ~= VERSION then refuse(line, node, stop) end
-      line.withdrawn = true
-      return line
-   end
    return made
 end
 
@@ -125,7 +116,7 @@ local function write_time(w, node, line)
    if not node.event then return end
    w.time = w:fresh("time")
    w:add("local %s = %s", w.time, node.windowed and w.window.last .. " - 1"
-      or ("%s.withdrawn and 0 or check_time(%s.time, 'time')"):format(line, line))
+      or ("check_time(%s.time or %s.withdrawn and 0, 'time')"):format(line, line))
    dates.write_watch(w, node, w.time)
    local event = w:upvalue("event" .. node.id, { kind = "event", node = node })
    event_time.write_largest(w, event, w.time)
@@ -138,13 +129,9 @@ local function write(w, node)
    local function made(field) return w:made(field .. node.id, node, make, field) end
    local holds, line, k, v = node.stream_holds, w:fresh("line"), w:fresh("k"), w:fresh("v")
    w:add("local %s, %s, %s = %s", line, k, v, w.value)
-   if w.keyed then
-      w:add("if %s == nil then %s = %s(%s) %s = %s.key else", line, line, made "tombstone", w.key,
-         k, line)
-   end
    w:skip_if(node, ("%s(%s)"):format(made "check", line))
    if holds.keyed then w:add("%s = %s(%s)", k, w:constant("read_key", read_key), line) end
-   w:add("%s = %s(%s) %s", v, made "value", line, w.keyed and "end" or "")
+   w:add("%s = %s(%s)", v, made "value", line)
    if places.are_in(holds) then w:add("%s(%s, %s)", made "place", line, w.origin) end
    if node.keyed then w:set_pair(k, v) else w:set_record(v) end
    w.new_view, w.own_view = nil, nil

@@ -74,6 +74,7 @@ function M.add(stream, holds)
    stream.node.kept_by, node.history_advice = node, HISTORY_ADVICE
    node.state_title, node.variant = "stream", holds.has_ids and VARIANT_WITH_IDS or VARIANT
    node.keyed, node.orders_by_time, node.expires = holds.keyed, false, nil
+   node.skips_repeats = true -- only a sync repeats a row
    node.is_table = node.is_table and not holds.has_ids or nil
    node.changes = { for_ms = holds.for_ms, shares_keys = holds.has_ids }
    if node.windowed then rows.expire_windows(node, holds.for_ms) end

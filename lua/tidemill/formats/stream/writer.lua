@@ -61,17 +61,18 @@ local function make_writers(holds, tools)
    local control, origin = places.are_in(holds) and tools.control, row_time.origin
    local deletes, has_nulls = tools.deletes, tools.input.nulls_from ~= nil
    local writers = {}
-   function writers.withdraws(v) return deletes or has_nulls and v == nil end
    function writers.line(b, v, k, first, last, filled)
       add_text(b, begins)
       add_name(b, k, first, last)
-      if writers.withdraws(v) then
-         add_text(b, ',"withdrawn":true}')
-         return
-      end
+      local is_withdrawn = deletes or has_nulls and v == nil
+      if is_withdrawn then add_text(b, ',"withdrawn":true') end
       if has_time then
          add_text(b, ',"time":')
          C.mill_json_number(b, time[0] == time[0] and time[0] or 0)
+      end
+      if is_withdrawn then
+         add_text(b, "}")
+         return
       end
       if control then
          add_text(b, ',"place":')
@@ -127,6 +128,11 @@ local function refuse_time()
       .. "the time in a field, and give the reader its own event_time"
 end
 
+---@return string
+local function refuse_folder()
+   return "the files of several instances have no order; write the stream with to_kafka"
+end
+
 --- A stage gives its records key by key, and a union branch by branch. The next step would get them
 --- in the order of the input, so the lines must have that order.
 ---@param what string
@@ -143,17 +149,29 @@ end
 
 local REFUSED = { "key", "headers", "time", "partition_by", "columns" }
 
+---@param what string
+---@param checked table
+local function check_options(what, checked)
+   local refused = checked.exactly_once == false and "exactly_once"
+      or checked.when_full == "drop_oldest" and "when_full"
+   for _, name in ipairs(REFUSED) do refused = checked[name] ~= nil and name or refused end
+   if refused then
+      options.fail('%s: a reader must get each line of format = "stream" once, as it is, and in '
+         .. "its order; remove %s", what, refused)
+   elseif checked.keep or checked.keep_max then
+      options.fail("%s: keep and keep_max would delete files of a stream that a reader has not read "
+         .. "yet. Remove them, and delete only files that all readers have read; or write to a "
+         .. "topic, whose readers notice a loss", what)
+   end
+end
+
 --- The format's function `envelope`.
 ---@param what string
 ---@param checked table the options of the output
 ---@return tidemill.Envelope
 function M.envelope(what, checked)
-   for _, name in ipairs(REFUSED) do
-      if checked[name] ~= nil then
-         options.fail('%s: a reader must get the lines of format = "stream" as they are, and in '
-            .. "their order; remove %s", what, name)
-      end
-   end
+   check_options(what, checked)
+   local is_folder = what == "to_files"
    local holds ---@type tidemill.Holds
    local envelope = { name = "stream" }
    function envelope.writers(tools) return make_writers(holds, tools) end
@@ -166,7 +184,10 @@ function M.envelope(what, checked)
       node.feeds_job, node.explained = true, ("holds = %q"):format(holds_of.text(holds))
       node.tells_loading = holds.for_ms and not holds.windowed
       node.settings.note_begins, node.settings.has_changes = beginning(holds), holds.for_ms and true
-      node.refuse_cluster = holds.timed and refuse_time or node.refuse_cluster
+      node.settings.has_readers = true
+      node.settings.may_be_adopted = not (is_folder or holds.for_ms) or nil
+      node.refuse_cluster = holds.timed and refuse_time or is_folder and refuse_folder
+         or node.refuse_cluster
    end
    return envelope
 end

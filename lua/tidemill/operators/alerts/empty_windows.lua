@@ -161,12 +161,17 @@ local function is_count(node) return zero_of(node) == 0 and COUNTS[aggregate_of(
 ---@param stage table
 ---@param checked table
 local function follow_windows(before, stage, checked)
+   local is_from_job = not (before.stage or before.last_stage)
    if before.may_be_filled and not find_end_of_fill(before) then return end
    if is_count(before) and is_regular(before) then
       checked.slide = before.window.slide
       return
    end
    local text = describe_unresolved(before)
+   if is_from_job then
+      text = "only the job that makes these windows knows what an empty one means, so put the alert "
+         .. "there. Here, " .. text
+   end
    table.insert(before.job.notes, editions.hint(options.where() .. "alert: " .. text))
    if not add_default(before, stage, checked) then
       refuse(text .. '; or forget_after = "forever" to wait for a good result')

@@ -132,7 +132,7 @@ local function message_of(node, record)
    local message = {}
    if getmetatable(record) == Message then
       copy_message(record, message)
-   elseif not node.keyed or node.options.needs_tombstones then
+   elseif not node.keyed then
       message.value = record
    elseif type(record) == "table" and (record[1] ~= nil or record[2] ~= nil) then
       message.key, message.value = record[1], record[2]

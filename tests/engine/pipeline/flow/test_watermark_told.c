@@ -39,7 +39,7 @@ static void the_writers_clock_gives_only_a_reach(void **state)
     watermark_deinit(&w);
 }
 
-int main(void)
+TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_the_last_note_and_never_goes_back),
