@@ -144,7 +144,7 @@ def test_cluster_writes_a_stream_to_a_topic_and_not_to_a_folder(place):
     place.run("run", "job.lua", "--data", "refused").exits(2).says("write the stream with to_kafka")
     cluster_script(job, counts + writes)
     script(place, "reader", "job:" + reads % 'holds = "pairs changes"'
-           + ':map_keys(function() return "all" end):running():sum():values():to_stdout()')
+           + ':map_keys(function() return "all" end):running():sum():updates():values():to_stdout()')
     job.start("a")
     job.start("b")
     reader = place.start("run", "reader.lua")
@@ -171,7 +171,7 @@ local totals = history:map_keys("aid"):join(accounts)
 totals:to_postgres { url = "%s", table = "joined", key = "tid", value = "n", create = true }
 history:map_keys("tid"):running():count():alert { when = function(n) return n >= 20 end }:named("busy")
    :to_email { url = "smtp://127.0.0.1:%d", from = "m@x.org", to = "a@x.org",
-      body = function(k) return "teller=" .. k end }"""
+      body = function(alert) return "teller=" .. alert.key end }"""
 JOINED = """SELECT tid, sum(delta + 2 * abalance) FROM pgbench_history JOIN pgbench_accounts USING (aid)
     GROUP BY 1 ORDER BY 1"""
 

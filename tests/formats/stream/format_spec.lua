@@ -10,7 +10,7 @@ for text, why in pairs {
    [KAFKA:format('topics = { "a", "b" }')] = "one folder or one topic",
    [KAFKA:format('pattern = "a.*"')] = "one folder or one topic",
    [KAFKA:format('topics = "a", key = "text"')] = "remove key",
-   ['job:stdin_stream { format = "stream", holds = "pairs" }'] = "keep the order",
+   ['job:stdin { format = "stream", holds = "pairs" }'] = "keep the order",
 } do
    it("refuses " .. text, function() assert.matches(why, half.job_refusal(text), 1, true) end)
 end

@@ -17,5 +17,5 @@ end)
 
 it("an alert on its windows is sent to the writer", function()
    local alert = READ:format("pairs time tumbling=1m") .. ":alert { when = next }:print()"
-   assert.matches("put the alert there", half.failure(half.plan, alert, nil, 2))
+   assert.matches("put the alert there", table.concat(half.plan(alert).notes))
 end)
