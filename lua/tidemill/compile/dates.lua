@@ -69,10 +69,6 @@ local function describe(plan, event, windows)
       differs = differs or differs_from_utc(node.window)
    end
    if not has_any then return end
-   if event.is_told then
-      event.dates = { windows = windows, are_placed = false }
-      return
-   end
    local are_placed = differs and editions.follows("dates_in_zones", event)
       or editions.silences("dates_in_zones", plan.job)
    event.dates = { windows = windows, are_placed = are_placed, typed = find_typed(plan, event) }
@@ -81,6 +77,15 @@ local function describe(plan, event, windows)
       if type(node.window.place) == "function" then
          event.dates.are_marked, node.has_marked_dates = true, not node.input.windowed
       end
+   end
+end
+
+--- Another job has given the dates their times, so they can only be watched.
+---@param event table
+---@param windows table[] nodes
+local function describe_told(_, event, windows)
+   for _, node in ipairs(windows) do
+      if has_zone(node.window) then event.dates = { windows = windows, are_placed = false } end
    end
 end
 
@@ -93,7 +98,10 @@ function M.plan(plan)
          table.insert(windows_of[event], stage.node)
       end
    end
-   for _, event in ipairs(events) do describe(plan, event, windows_of[event]) end
+   for _, event in ipairs(events) do
+      local describe_one = event.is_told and describe_told or describe
+      describe_one(plan, event, windows_of[event])
+   end
 end
 
 return M

@@ -213,18 +213,27 @@ local function describe_segments(plan)
    return list
 end
 
+--- What an output tells its reader of.
+---@param plan table
+---@param node table
+---@return integer[] events, integer[] table_sources
+local function told_by(plan, node)
+   local timed, events = node.tells_of or {}, {}
+   for i, event in ipairs(timed.event or timed.row_time or {}) do
+      events[i] = plan.event_of[event]
+   end
+   local tells_loading = node.tells_loading and not plan.cluster
+   return events, tells_loading and graph.sources_of(plan.source_of, node) or {}
+end
+
 local function describe_outputs(plan)
    local list = {}
    for i, output in ipairs(plan.outputs) do
-      local node, events = output.node, {}
-      local timed = node.tells_of or {}
-      for k, event in ipairs(timed.event or timed.row_time or {}) do
-         events[k] = plan.event_of[event]
-      end
-      local tells_loading = node.tells_loading and not plan.cluster
+      local node = output.node
+      local events, table_sources = told_by(plan, node)
       list[i] = {
-         table_sources = tells_loading and graph.sources_of(plan.source_of, node) or {},
          events = events, behind = timing.behind_of { event = events[1], input = node.tells_of },
+         table_sources = table_sources,
          kind = node.runs_as or node.kind, label = graph.label(node), operator = node.id,
          format = node.format, target = node.target, detail = node.detail or node.format,
          keyed = node.input.keyed or false, any_order = node.any_order or false,

@@ -1,4 +1,4 @@
--- Goal: a cluster's refusal of a source names each stream that the cluster needs, and what it holds.
+-- Goal: a cluster's refusal of a source names each stream that it needs, and what it holds.
 local half = require "half"
 local plan = require "tidemill.compile.plan"
 

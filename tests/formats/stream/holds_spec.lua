@@ -11,7 +11,8 @@ for chain, text in pairs {
    [KEYED] = "pairs time",
    [KEYED .. ':sliding("1m", "20s"):count()'] = "pairs time sliding=1m/20s",
    [KEYED .. ':session("30s"):count()'] = "pairs time session=30s",
-   [KEYED .. ':tumbling("1m", { correct_for = "1h" }):count()'] = "pairs time tumbling=1m changes=1h",
+   [KEYED .. ':tumbling("1m", { correct_for = "1h" }):count()'] =
+      "pairs time tumbling=1m changes=1h",
    [KEYED .. ':tumbling("1d", { zone = "Europe/Oslo" }):count()'] =
       "pairs time calendar=day zone=Europe/Oslo",
    ["lines:key_by(tostring):latest()"] = "pairs changes",

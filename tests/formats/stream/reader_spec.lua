@@ -10,7 +10,8 @@ it("a watermark is told, if the stream has a time", function()
 end)
 
 it("windows are refused without a time, and with_previous after calendar windows", function()
-   assert.matches("event_time", half.plan_refusal(READ:format("pairs") .. ':tumbling("1s"):count()'))
+   assert.matches("event_time",
+      half.plan_refusal(READ:format("pairs") .. ':tumbling("1s"):count()'))
    assert.matches("with_previous",
       half.plan_refusal(READ:format("pairs time calendar=day") .. ":with_previous():print()"))
 end)

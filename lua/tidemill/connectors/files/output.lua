@@ -56,14 +56,19 @@ local function set_limits(node, checked, is_s3)
    node.settings.counts_blocks = true
 end
 
+--- The reader of an envelope has taken the files, so a restore must not write them again unasked.
+---@param checked table
+---@param is_s3 boolean
+---@return boolean?
+local function is_remote(checked, is_s3) return checked.remote or checked.envelope and not is_s3 end
+
 --- A file in the folder for each batch with rows. With `roll`, a file holds the rows of many
 --- batches, until it is that old or that large. With `remote`, and for S3, rows wait in the data
 --- directory.
 function M.to_files(dir, given)
    local is_s3 = folders.check("to_files", dir)
    local checked, encoder = encoders.check("to_files", OPTIONS, given)
-   -- Its reader has taken the files, so a restore must not write them again unasked.
-   checked.remote = checked.remote or checked.envelope and not is_s3
+   checked.remote = is_remote(checked, is_s3)
    if (checked.backlog or checked.when_full) and not (checked.remote or is_s3) then
       options.fail("to_files: backlog and when_full need remote = true; without it, rows are in "
          .. "the folder before their batch is committed")

@@ -45,15 +45,21 @@ function M.of(node)
    }
 end
 
+---@param window table
+---@return string
+local function show_kind(window)
+   if window.unit then
+      return "calendar=" .. (window.unit == "part" and show(window.size) or window.unit)
+   end
+   return ("%s=%s%s"):format(window.kind, show(window.size),
+      window.kind == "sliding" and "/" .. show(window.slide) or "")
+end
+
 ---@param window table?
 ---@return string
 local function show_window(window)
    if not window then return "windows" end
-   local is_calendar = window.unit and window.unit ~= "part"
-   return ("%s=%s%s%s%s%s"):format(window.unit and "calendar" or window.kind,
-      is_calendar and window.unit or show(window.size),
-      window.kind == "sliding" and "/" .. show(window.slide) or "",
-      window.place and " zone=" .. window.place or "",
+   return ("%s%s%s%s"):format(show_kind(window), window.place and " zone=" .. window.place or "",
       window.starts_at and " starts_at=" .. show(window.starts_at) or "",
       window.emit == "update" and " open" or "")
 end
@@ -85,18 +91,34 @@ local function read_calendar(words, emit)
    return window
 end
 
+---@param kind string
+---@param text string
+---@param emit string
+---@return table? window
+local function read_sizes(kind, text, emit)
+   local size_text, slide_text = text:match("^([^/]*)/?(.*)$")
+   local size = units.duration(size_text)
+   local slide = kind ~= "sliding" and size or units.duration(slide_text)
+   if not (size and slide and size > 0 and slide > 0) then return nil end
+   return { kind = kind, size = size, slide = slide, pane = units.common_divisor(size, slide),
+      emit = emit }
+end
+
 ---@param words table<string, string>
 ---@return table? window
 local function read_window(words)
    local emit = words.open and "update" or "final"
    if words.calendar then return read_calendar(words, emit) end
    local kind = words.tumbling and "tumbling" or words.sliding and "sliding" or "session"
-   local size_text, slide_text = (words[kind] or ""):match("^([^/]*)/?(.*)$")
-   local size = units.duration(size_text)
-   local slide = kind ~= "sliding" and size or units.duration(slide_text)
-   if not (size and slide and size > 0 and slide > 0) then return nil end
-   return { kind = kind, size = size, slide = slide, pane = units.common_divisor(size, slide),
-      emit = emit }
+   return read_sizes(kind, words[kind] or "", emit)
+end
+
+--- Windows need keys, only changing rows have ids, and changing records need them.
+---@param holds tidemill.Holds
+---@return boolean?
+local function is_possible(holds)
+   if not holds.for_ms then return not holds.has_ids and (holds.keyed or not holds.windowed) end
+   return holds.keyed or holds.has_ids and not holds.windowed
 end
 
 ---@param window table
@@ -111,16 +133,14 @@ end
 function M.read(text)
    local words = {}
    for name, value in text:gmatch("([^ =]+)=?(%S*)") do words[name] = value end
+   local function has(word) return words[word] and true end
    local window = read_window(words)
    local holds = {
-      keyed = words.pairs and true, timed = words.time and true,
-      windowed = (window or words.windows) and true, window = window and as_written(window),
-      may_be_filled = words.filled and true, has_ids = words.ids and true,
+      keyed = has "pairs", timed = has "time", windowed = window and true or has "windows",
+      window = window and as_written(window), may_be_filled = has "filled", has_ids = has "ids",
       for_ms = words.changes == "" and math.huge or units.duration(words.changes or ""),
    }
-   local is_possible = (holds.keyed or not holds.windowed)
-      and (holds.for_ms and (holds.keyed or holds.has_ids) or not (holds.for_ms or holds.has_ids))
-   if not is_possible or M.text(holds) ~= text then return nil end
+   if not is_possible(holds) or M.text(holds) ~= text then return nil end
    holds.window = window
    return holds
 end

@@ -17,7 +17,8 @@ local writer = require "tidemill.formats.stream.writer"
 local ffi, C = abi.ffi, abi.C
 local type, error = type, error
 local RECORD, LIST, EMPTY = abi.RECORD, abi.LIST, abi.EMPTY
-local cell_of, text_field, VERSION = views.record_cell, views.text_field, writer.VERSION
+local text_field, VERSION = views.text_field, writer.VERSION
+local cell_of = views.record_cell ---@type fun(line: any, name: string): any
 
 ffi.cdef 'int stream_memcmp(const char *, const char *, size_t) asm("memcmp");'
 
@@ -36,7 +37,7 @@ local function check_time(ms, name)
 end
 
 --- A line of another kind is not one bad record: all that follow it are like it.
----@param line ffi.cdata*
+---@param line any a view
 ---@param node table
 ---@param stop fun(why: string)
 local function refuse(line, node, stop)
@@ -50,7 +51,7 @@ local function refuse(line, node, stop)
       .. "that, give both jobs a new folder or topic"):format(holds, node.holds_text, holds))
 end
 
----@param line ffi.cdata* a view
+---@param line any a view
 ---@return any
 local function read_key(line)
    local c = cell_of(line, "key")
@@ -64,6 +65,7 @@ end
 ---@return table made
 local function make(linker, node)
    local text, stop, new_record = node.holds_text, linker.host.stop, views.reader()
+   ---@type any
    local event = node.event
       and ffi.cast("struct mill_event *", linker.host.events[linker.plan.event_of[node]])
    local made = { place = places.are_in(node.stream_holds) and places.taker(linker.control) }

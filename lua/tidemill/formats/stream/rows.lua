@@ -45,14 +45,12 @@ local HEAD = {
    end,
 }
 
-local VARIANT = setmetatable({}, { __index = latest })
-
 ---@return table
-function VARIANT.head() return HEAD end
+local function head() return HEAD end
 
 ---@param node table
 ---@return table
-function VARIANT.describe(node)
+local function describe(node)
    local described = latest.describe(node)
    described.bound = described.bound
       and { advice = "it keeps each row of its stream: let its writer withdraw old rows" }
@@ -60,6 +58,7 @@ function VARIANT.describe(node)
    return described
 end
 
+local VARIANT = setmetatable({ head = head, describe = describe }, { __index = latest })
 local VARIANT_WITH_IDS = setmetatable({ passes_keys = true }, { __index = VARIANT })
 
 local HISTORY_ADVICE = "Move the join into the job that writes the stream. Or let that job write "

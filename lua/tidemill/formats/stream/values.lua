@@ -69,8 +69,8 @@ function M.read(text, size)
 end
 
 --- A record with decimals.
----@param record ffi.cdata* its cell
----@param places ffi.cdata* the cell of their places
+---@param record any its cell
+---@param places any the cell of their places
 ---@return ffi.cdata* view
 function M.read_record(record, places)
    local wrong = C.mill_stream_read_record(record.ptr, record.len, places.ptr, places.len, bytes)

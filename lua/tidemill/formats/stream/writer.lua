@@ -159,9 +159,9 @@ local function check_options(what, checked)
       options.fail('%s: a reader must get each line of format = "stream" once, as it is, and in '
          .. "its order; remove %s", what, refused)
    elseif checked.keep or checked.keep_max then
-      options.fail("%s: keep and keep_max would delete files of a stream that a reader has not read "
-         .. "yet. Remove them, and delete only files that all readers have read; or write to a "
-         .. "topic, whose readers notice a loss", what)
+      options.fail("%s: keep and keep_max would delete files of a stream that a reader has not "
+         .. "read yet. Remove them, and delete only files that all readers have read; or write to "
+         .. "a topic, whose readers notice a loss", what)
    end
 end
 

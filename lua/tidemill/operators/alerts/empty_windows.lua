@@ -169,8 +169,8 @@ local function follow_windows(before, stage, checked)
    end
    local text = describe_unresolved(before)
    if is_from_job then
-      text = "only the job that makes these windows knows what an empty one means, so put the alert "
-         .. "there. Here, " .. text
+      text = "only the job that makes these windows knows what an empty one means, so put the "
+         .. "alert there. Here, " .. text
    end
    table.insert(before.job.notes, editions.hint(options.where() .. "alert: " .. text))
    if not add_default(before, stage, checked) then

@@ -35,7 +35,7 @@ local M = {}
 local GONE = 1 -- in a group's `left`
 
 --- The id of the row that is being written, for a target that `shows_all`.
-M.id = abi.ffi.new("struct mill_slice")
+M.id = abi.ffi.new("struct mill_slice") ---@type any
 
 --- The fields of such a stage after a node.
 ---@param input table
