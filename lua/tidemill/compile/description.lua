@@ -230,10 +230,10 @@ local function describe_outputs(plan)
    local list = {}
    for i, output in ipairs(plan.outputs) do
       local node = output.node
-      local events, table_sources = told_by(plan, node)
+      local events, loading = told_by(plan, node)
       list[i] = {
          events = events, behind = timing.behind_of { event = events[1], input = node.tells_of },
-         table_sources = table_sources,
+         table_sources = loading,
          kind = node.runs_as or node.kind, label = graph.label(node), operator = node.id,
          format = node.format, target = node.target, detail = node.detail or node.format,
          keyed = node.input.keyed or false, any_order = node.any_order or false,
