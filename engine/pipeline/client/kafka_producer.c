@@ -378,7 +378,8 @@ static int end_sending(struct kafka_producer *p, struct kafka_wait *w, rd_kafka_
  *
  * Only a flush sends the batches that are not full. It makes all batches due, and librdkafka's
  * thread spins as long as a batch is due but must wait for a reply. So flushes are brief, and come
- * only when no reply is expected soon.
+ * only when no reply is expected soon. A flush sends nothing while the brokers add partitions to
+ * the transaction, so then the next one follows at once.
  * @return whether the queue has become shorter */
 static bool advance(struct kafka_producer *p, const struct kafka_wait *w)
 {
@@ -388,7 +389,8 @@ static bool advance(struct kafka_producer *p, const struct kafka_wait *w)
         kafka.flush(p->handle, PUSH_MS);
     }
     int step_ms = 2 + (int)(silent_ms < SLOW_MS ? silent_ms : SLOW_MS) / 10;
-    for (int i = 0; i < 8 && waiting > 0 && kafka.outq_len(p->handle) >= waiting; i++) {
+    int steps = p->batches_out <= 0 && silent_ms < SLOW_MS ? 1 : 8;
+    for (int i = 0; i < steps && waiting > 0 && kafka.outq_len(p->handle) >= waiting; i++) {
         kafka.poll(p->handle, step_ms);
     }
     return kafka.outq_len(p->handle) < waiting;
