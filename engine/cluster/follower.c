@@ -16,10 +16,13 @@
 int follower_open(struct follower *f, const struct share *share, struct store *store,
                   struct admin admin, struct error *e)
 {
-    static const struct kafka_option defaults[] = {
+    /* A partition may wait this long to start, and again to report its end. Only a standby keeps
+     * fetching when it has caught up. */
+    const char *wait_ms = settings_flag(&share->settings, "standby") ? "100" : "10";
+    const struct kafka_option defaults[] = {
         {"check.crcs", "true"},
         {"fetch.error.backoff.ms", "100"},
-        {"fetch.wait.max.ms", "100"}, /* a newly started partition may wait this long */
+        {"fetch.wait.max.ms", wait_ms},
         {"max.partition.fetch.bytes", "131072"},
         {NULL, NULL},
     };
@@ -144,7 +147,9 @@ static int fetch(struct follower *f, uint32_t log, uint32_t shard, struct error 
         return rc;
     }
     bool resumes = r->lineage != 0 && r->phase == REPLICA_FOLLOWS;
-    int64_t from = resumes ? r->last : RD_KAFKA_OFFSET_BEGINNING;
+    /* The library looks for the beginning only after 500 ms if the topic is new to it. */
+    int64_t beginning = shards_have(t->untrimmed, shard) ? 0 : RD_KAFKA_OFFSET_BEGINNING;
+    int64_t from = resumes ? r->last : beginning;
     if (kafka.consume_start_queue(t->handle, (int32_t)shard, from, f->queue) != 0) {
         return error_set(e, MILL_EDOWN, "cannot read %s: %s", f->logs->items[log].topic,
                          kafka.err2str(kafka.last_error()));
@@ -213,8 +218,10 @@ int follower_aim(struct follower *f, struct error *e)
     int rc = extents_find(&x, f, f->logs, f->shards, e);
     for (uint32_t i = 0, at = 0; i < f->logs->count && rc == 0; i++) {
         struct changelog *log = &f->logs->items[i];
+        f->topics[i].untrimmed = 0;
         FOR_EACH_SHARD (shard, f->shards) {
             struct replica *r = &log->replicas[shard];
+            f->topics[i].untrimmed |= (uint32_t)(x.starts->elems[at].offset == 0) << shard;
             r->is_cut = r->lineage != 0 && x.starts->elems[at].offset > r->first;
             replica_aim(r, (struct replica_end){x.ends->elems[at++].offset, now_ms},
                         log->deletes_ms);

@@ -23,6 +23,7 @@ struct follower {
     struct follower_topic {
         rd_kafka_topic_t *handle;
         uint32_t fetched;          /**< shards */
+        uint32_t untrimmed;        /**< shards whose partition began at 0, at the last aim */
         int64_t next[SHARD_COUNT]; /**< the next offsets to read */
     } * topics;                    /**< by changelog */
 
