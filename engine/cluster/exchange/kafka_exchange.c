@@ -591,6 +591,11 @@ static bool is_draining(const struct exchange *base)
     return ((const struct kafka_exchange *)base)->watermarks.drain != 0;
 }
 
+static bool can_drain_further(const struct exchange *base)
+{
+    return watermark_exchange_can_drain_further(&((const struct kafka_exchange *)base)->watermarks);
+}
+
 bool kafka_exchange_is_drained(const struct exchange *base)
 {
     check(base->ops == &kafka_exchange_ops);
@@ -650,6 +655,7 @@ const struct exchange_ops kafka_exchange_ops = {
     .begin = begin,
     .take = take,
     .is_draining = is_draining,
+    .can_drain_further = can_drain_further,
     .count = count_taken,
     .add_reports = add_reports,
     .announce = announce,

@@ -134,12 +134,16 @@ static uint32_t level_of(const struct watermark_exchange *x, const struct shard_
 }
 
 /* A shard that has all records for some stages runs them for the last time in this epoch. */
+static uint32_t next_level(const struct watermark_exchange *x, uint32_t shard)
+{
+    uint32_t complete = level_of(x, &x->received[shard].next, SHARDS_ALL);
+    return (complete < x->graph->stage_count ? complete : x->graph->stage_count) + 1;
+}
+
 static void drain_further(struct watermark_exchange *x)
 {
     FOR_EACH_SHARD (shard, x->shards) {
-        uint32_t complete = level_of(x, &x->received[shard].next, SHARDS_ALL);
-        int64_t level = min_i64(complete, x->graph->stage_count) + 1;
-        x->sent.next.rows[ROW_DRAIN][shard] = (int64_t)x->drain * LEVELS + level;
+        x->sent.next.rows[ROW_DRAIN][shard] = (int64_t)x->drain * LEVELS + next_level(x, shard);
     }
 }
 
@@ -173,6 +177,16 @@ uint32_t watermark_exchange_running(const struct watermark_exchange *x, uint32_t
 uint32_t watermark_exchange_drain_level(const struct watermark_exchange *x)
 {
     return level_of(x, &x->sent.now, x->shards);
+}
+
+bool watermark_exchange_can_drain_further(const struct watermark_exchange *x)
+{
+    uint32_t level = watermark_exchange_drain_level(x);
+    bool can = x->drain != 0 && x->shards != 0;
+    FOR_EACH_SHARD (shard, x->shards) {
+        can = can && next_level(x, shard) > level;
+    }
+    return can;
 }
 
 bool watermark_exchange_is_drained(const struct watermark_exchange *x)

@@ -95,6 +95,8 @@ void watermark_exchange_committed(struct watermark_exchange *x);
 
 /** How far this instance's shards are in the drain. It grows by one for each stage. */
 uint32_t watermark_exchange_drain_level(const struct watermark_exchange *x);
+/** Whether what the running epoch has received lets it raise that level. */
+bool watermark_exchange_can_drain_further(const struct watermark_exchange *x);
 /** Whether all stages of this instance's shards have had their last record in the drain. */
 bool watermark_exchange_is_drained(const struct watermark_exchange *x);
 /** Return this instance's shards whose stages have all had their last record in the drain. */

@@ -37,6 +37,17 @@ static bool end_handing_out(struct driver *d)
     return true;
 }
 
+/* A drain reads no sources, so its epochs wait only for the other instances.
+ * @return as input_hand_out */
+static int drain(struct driver *d, const struct exchange *x)
+{
+    if (!driver_cuts_by_time(d) || d->job->graph->is_by_batch || !x->ops->can_drain_further(x)) {
+        return INPUT_IS_THROUGH;
+    }
+    d->timing.is_short = true;
+    return INPUT_IS_FULL;
+}
+
 /* Records from other instances come first, so a backlog of them holds the sources back.
  * @return as input_hand_out */
 static int take_input(struct driver *d, struct error *e)
@@ -46,7 +57,7 @@ static int take_input(struct driver *d, struct error *e)
     int rc = x == NULL || d->epoch.run == EPOCH_REPLAY ? 0 : x->ops->take(x, e);
     if (rc != 0 || (x != NULL && x->ops->is_draining(x))) {
         driver_hold_sources(d);
-        return rc == 0 ? INPUT_IS_THROUGH : rc == 1 ? INPUT_IS_FULL : rc;
+        return rc == 0 ? drain(d, x) : rc == 1 ? INPUT_IS_FULL : rc;
     }
     if (driver_cuts_by_time(d) && d->epochs_run > 0 && !driver_ends_with_input(d) &&
         timing_is_stale(&d->timing, &d->clock, d->job->graph->options.batch_ms)) {
@@ -80,6 +91,7 @@ bool driver_hand_out(struct driver *d)
     struct error e;
     bool takes_none = d->goal == DRIVER_GOAL_STOP || d->job->changes.takes_no_input;
     int rc = takes_none ? INPUT_IS_FULL : take_input(d, &e);
+    timing_note_input(&d->timing, d->input.handed_bytes, rc == INPUT_IS_THROUGH);
     if (rc < 0) {
         driver_rerun_or_fail(d, &e);
     } else if (rc == INPUT_IS_THROUGH) {

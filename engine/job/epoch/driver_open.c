@@ -17,6 +17,7 @@ int driver_prepare(struct driver *d, struct job *job, const struct clock *clock,
         .input = {.job = job, .wakeup = {callbacks->notify, callbacks->context}},
         .epoch = {.phase = EPOCH_DONE, .stage_count = STAGES_STEPS * job->graph->stage_count},
         .stages = {job, &d->pool, &d->commit.times, &d->commit.delta, .clock = &d->commit.clock},
+        .timing = {.is_instance = job->options.share != NULL},
         .ahead = {.commit = &d->commit, .input = &d->input},
     };
     struct host_options options = job_host_options(job);

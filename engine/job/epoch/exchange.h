@@ -53,6 +53,8 @@ struct exchange_ops {
     int (*take)(struct exchange *x, struct error *e);
     /** Whether the epoch belongs to a drain, in which it must not read the sources. */
     bool (*is_draining)(const struct exchange *x);
+    /** Whether the epoch has taken all that its shards need for the next step of the drain. */
+    bool (*can_drain_further)(const struct exchange *x);
     /** The largest number of records that the epoch has taken for one stage. */
     uint64_t (*count)(const struct exchange *x);
 

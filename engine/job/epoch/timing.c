@@ -15,6 +15,11 @@
 #define HURRY_SHARE   4
 #define HURRY_GAIN_US 3000000
 
+/* Kafka's client fetches so little input during a tail. Handing it out takes a small share of that
+ * time. */
+#define LIGHT_BYTES (1 << 20)
+#define LIGHT_SHARE 8
+
 /* Outputs and os.time() may show only the seconds of a batch time. */
 #define REST_STEP_MS 1000
 
@@ -48,6 +53,11 @@ void timing_begin(struct timing *t, const struct clock *clock)
     t->scheduling_us = t->due_us > 0 ? t->begun_us - t->due_us : 0;
 }
 
+void timing_note_input(struct timing *t, uint64_t bytes, bool has_all)
+{
+    t->is_light = t->is_instance && has_all && bytes < LIGHT_BYTES;
+}
+
 /* @return in [1, 2 * interval_ms) */
 static int64_t input_ms(const struct timing *t, int64_t interval_ms, int64_t now_ms)
 {
@@ -55,6 +65,7 @@ static int64_t input_ms(const struct timing *t, int64_t interval_ms, int64_t now
     int64_t left = interval_ms - (past < 0 ? past + interval_ms : past);
     int64_t tail_ms = t->tail_us / 1000;
     int64_t least = tail_ms < interval_ms ? tail_ms : interval_ms;
+    least /= t->is_light ? LIGHT_SHARE : 1;
     return left < least ? left + interval_ms : left;
 }
 
@@ -81,8 +92,9 @@ bool timing_hurry(struct timing *t, const struct clock *clock)
 
 int64_t timing_batch_time(const struct timing *t, int64_t last_ms, int64_t usual_ms, int64_t now_ms)
 {
-    bool is_rest = t->has_rest && usual_ms > now_ms && last_ms + REST_STEP_MS < usual_ms;
-    return is_rest ? last_ms + REST_STEP_MS : usual_ms;
+    int64_t step_ms = t->is_instance && last_ms + REST_STEP_MS >= usual_ms ? 1 : REST_STEP_MS;
+    bool is_rest = t->has_rest && usual_ms > now_ms && last_ms + step_ms < usual_ms;
+    return is_rest ? last_ms + step_ms : usual_ms;
 }
 
 void timing_cut(struct timing *t, const struct clock *clock)

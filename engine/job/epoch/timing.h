@@ -18,6 +18,9 @@
  * processed. We only estimate how long an epoch should take input, so that its tail is not most of
  * the work. docs/internals/run.md has more.
  *
+ * In a cluster, even a tiny epoch has a long tail, and each shuffle waits for the next cut. So an
+ * instance skips no multiple while it keeps up with little input.
+ *
  * Pure. Owner: the coordinator.
  */
 #pragma once
@@ -36,8 +39,11 @@ struct timing {
     int64_t doubted_ms;    /**< a jump of the machine's clock that the pace does not follow */
     int64_t early_ms;      /**< the epoch began this long before its batch time */
 
+    bool is_instance; /**< of a cluster */
+    bool is_light;    /**< timing_note_input has found that the instance keeps up easily */
+
     int64_t wanted_us; /**< since when a command has waited for epochs to end; 0: none waits */
-    bool is_short;     /**< timing_hurry has moved this epoch's cut */
+    bool is_short;     /**< timing_hurry or a drain has moved this epoch's cut */
     bool has_rest;     /**< the last epoch that took input was short */
 
     int64_t clocked_us; /**< when the epoch got its times, before its poll */
@@ -58,10 +64,12 @@ bool timing_is_stale(const struct timing *t, const struct clock *clock, int64_t 
 
 /** An epoch begins. */
 void timing_begin(struct timing *t, const struct clock *clock);
+/** The epoch has handed out `bytes` so far. @param has_all  the sources have no more for now */
+void timing_note_input(struct timing *t, uint64_t bytes, bool has_all);
 /**
  * Decide when to cut the epoch. It takes input until a multiple of the interval, and for at least
  * as long as a tail takes. That minimum is capped at one interval: otherwise a tail that grows with
- * the input would keep doubling.
+ * the input would keep doubling. It is much lower after a light epoch.
  * @return when, in elapsed time: less than two intervals from now, or from the end of early_ms
  */
 int64_t timing_set_due(struct timing *t, int64_t interval_ms, const struct clock *clock);
@@ -74,7 +82,8 @@ bool timing_hurry(struct timing *t, const struct clock *clock);
 /**
  * Return the batch time of an epoch that begins. If each short epoch used up a multiple of the
  * interval, batch time would run ahead for good. So the epoch after a short one only finishes the
- * interval, and comes one second after `last_ms`.
+ * interval, and comes one second after `last_ms`. If the interval has no second left, an instance
+ * takes a millisecond: its batch times are not unique in the cluster anyway.
  * @param usual_ms  the multiple of the interval that the epoch would get
  */
 int64_t timing_batch_time(const struct timing *t, int64_t last_ms, int64_t usual_ms,

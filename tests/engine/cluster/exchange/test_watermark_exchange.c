@@ -168,9 +168,12 @@ static void run_epoch(struct world *w, uint32_t instance)
     watermark_exchange_add_reports(p, 0, mark);
     watermark_advance(mark, 100);
     watermark_step(mark, watermark_reach(mark)); /* as if a window ended at each time */
+    uint32_t level = watermark_exchange_drain_level(p);
+    bool goes_further = watermark_exchange_can_drain_further(p);
     watermark_exchange_announce(p, mark, w->waits && instance == 0);
     if (w->is_calm || chance_below(&w->chance, 20) > 0) {
         commit(w, p, mark);
+        assert_true(goes_further == (w->drain != 0 && watermark_exchange_drain_level(p) > level));
     } else {
         w->at = before;
         rebalance(w);

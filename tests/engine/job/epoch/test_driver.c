@@ -395,6 +395,7 @@ static struct fake_exchange {
     struct exchange base;
     bool has_backlog;
     bool is_draining;
+    bool can_drain_further;
     uint32_t commits;
     bool is_open;
 } fake;
@@ -431,6 +432,11 @@ static bool fake_is_draining(const struct exchange *x)
     return ((const struct fake_exchange *)x)->is_draining;
 }
 
+static bool fake_can_drain_further(const struct exchange *x)
+{
+    return ((const struct fake_exchange *)x)->can_drain_further;
+}
+
 static uint64_t fake_count(const struct exchange *x)
 {
     (void)x;
@@ -455,6 +461,7 @@ static const struct exchange_ops fake_ops = {
     .begin = fake_begin,
     .take = fake_take,
     .is_draining = fake_is_draining,
+    .can_drain_further = fake_can_drain_further,
     .count = fake_count,
     .commit_into = fake_commit_into,
     .committed = fake_committed,
@@ -484,6 +491,29 @@ static void a_backlog_and_a_drain_hold_the_sources(void **state)
     assert_true(fake.commits == 3 && !fake.is_open);
 }
 
+static void a_drain_waits_for_no_interval_and_uses_up_none(void **state)
+{
+    static const struct share share = {"cluster", .shards = SHARDS_ALL};
+    struct epochs *x = *state;
+    x->now_ms = 7300;
+    epochs_plan(x, "batch = '1s'", "values:to_stdout()");
+    x->run->options.job = (struct job_options){
+        .mode = modes[MODE_PROFILE], .share = &share, .exchange_ops = &fake_ops};
+    x->run->options.job.mode.is_bounded = false;
+    x->run->options.job.mode.clock = MODE_CLOCK_MACHINE;
+    epochs_open(x);
+    fake.is_draining = fake.can_drain_further = true;
+    epochs_commit(x);
+    epochs_commit(x);
+    assert_true(x->elapsed_us == 0 && x->driver.last.time_ms == 7001);
+    fake.can_drain_further = false;
+    epochs_commit(x);
+    assert_int_equal(x->elapsed_us, 700000);
+    fake.is_draining = false;
+    epochs_commit(x);
+    assert_int_equal(x->driver.last.time_ms, 8000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, epochs_begin_test, epochs_end_test)
 
 TEST_SUITE()
@@ -508,6 +538,7 @@ TEST_SUITE()
         TEST(a_commit_that_has_begun_completes_after_a_drop),
         TEST(a_dropped_epoch_does_not_wait_for_space),
         TEST(a_backlog_and_a_drain_hold_the_sources),
+        TEST(a_drain_waits_for_no_interval_and_uses_up_none),
     };
     return cmocka_run_group_tests(tests, job_group_begin, job_group_end);
 }

@@ -105,6 +105,22 @@ static void a_multiple_that_is_nearer_than_a_tail_is_left_out(void **state)
     assert_int_equal(pace_input_ms(&p, 1000, 6000), 1000);
 }
 
+static void an_instance_that_keeps_up_with_little_input_leaves_none_out(void **state)
+{
+    struct timing p = {.tail_us = 160 * 1000, .is_instance = true};
+    (void)state;
+    timing_note_input(&p, 50000, true);
+    assert_int_equal(pace_input_ms(&p, 200, 5160), 40);
+    assert_int_equal(pace_input_ms(&p, 200, 5199), 201); /* too short to hand the input out */
+    timing_note_input(&p, 50000, false);
+    assert_int_equal(pace_input_ms(&p, 200, 5160), 240);
+    timing_note_input(&p, 5000000, true);
+    assert_int_equal(pace_input_ms(&p, 200, 5160), 240);
+    p.is_instance = false;
+    timing_note_input(&p, 50000, true);
+    assert_int_equal(pace_input_ms(&p, 200, 5160), 240);
+}
+
 static void a_tail_longer_than_the_interval_asks_for_one_interval(void **state)
 {
     struct timing p = {.tail_us = INT64_C(60) * 1000 * 1000};
@@ -218,6 +234,10 @@ static void the_rest_of_an_interval_uses_up_no_multiple(void **state)
     assert_int_equal(timing_batch_time(&t, 60000, 120000, 120000), 120000); /* nothing is left */
     assert_int_equal(timing_batch_time(&t, 119000, 120000, 70000), 120000);
     assert_int_equal(timing_batch_time(&t, 60000, 70100, 70150), 70100); /* a new interval */
+    assert_int_equal(timing_batch_time(&t, 60000, 60200, 60050), 60200);
+    t.is_instance = true;
+    assert_int_equal(timing_batch_time(&t, 60000, 60200, 60050), 60001);
+    assert_int_equal(timing_batch_time(&t, 60000, 120000, 70000), 61000);
 }
 
 TEST_SUITE()
@@ -228,6 +248,7 @@ TEST_SUITE()
         cmocka_unit_test(an_epoch_that_runs_again_keeps_the_pace),
         cmocka_unit_test(without_a_tail_the_next_multiple_cuts),
         cmocka_unit_test(a_multiple_that_is_nearer_than_a_tail_is_left_out),
+        cmocka_unit_test(an_instance_that_keeps_up_with_little_input_leaves_none_out),
         cmocka_unit_test(a_tail_longer_than_the_interval_asks_for_one_interval),
         cmocka_unit_test(the_average_follows_and_forgets),
         cmocka_unit_test(tails_never_take_most_of_the_time_while_they_fit),
