@@ -21,6 +21,7 @@
 #define MAINTENANCE_EVERY_MS 30000
 #define DOUBT_US             2000000
 #define DAMAGE_US            3000000 /* for which a changelog must seem damaged */
+#define WARM_US              1000000 /* a warm-up ends with a pass that is shorter */
 
 enum phase { PHASE_PREPARING, PHASE_READY, PHASE_TAKEN };
 
@@ -56,6 +57,13 @@ struct rebalancer {
     bool must_rejoin;
     int64_t damaged_us; /* since when a changelog seems damaged; or 0 */
     int64_t maintenance_us;
+    struct {
+        bool is_over;
+        uint64_t behind;      /* offsets left in this pass... */
+        int64_t moved_us;     /* ...since then */
+        int64_t pass_us;      /* when this pass began */
+        int64_t last_took_us; /* how long the previous pass took */
+    } warm_up;
 };
 
 static bool is_time_to_report(struct rebalancer *r)
@@ -252,6 +260,52 @@ static int await_shards(struct rebalancer *r, struct error *e)
     return rc == 0 ? follower_start(&r->follower, r->assignment.logs, r->group.shards, e) : rc;
 }
 
+static int start_over(struct rebalancer *r, struct error *e);
+
+/* The others write on meanwhile, so passes follow each other as long as they become shorter. A
+ * pass that stands still may wait for a transaction that only a member of the group would end. */
+static int warm_up(struct rebalancer *r, struct error *e)
+{
+    int64_t now_us = clock_elapsed_us();
+    int64_t session_us = (int64_t)settings_count(&r->share->settings, "session_ms") * 1000;
+    uint64_t behind = follower_behind(&r->follower);
+    r->warm_up.moved_us = behind != r->warm_up.behind ? now_us : r->warm_up.moved_us;
+    r->warm_up.behind = behind;
+    if (behind > 0 && now_us - r->warm_up.moved_us < session_us) {
+        return catch_up(r, e);
+    }
+    int64_t took_us = now_us - r->warm_up.pass_us;
+    if (behind == 0 && took_us > WARM_US && took_us < r->warm_up.last_took_us) {
+        r->warm_up.pass_us = now_us;
+        r->warm_up.last_took_us = took_us;
+        return follower_aim(&r->follower, e);
+    }
+    r->warm_up.is_over = true;
+    return start_over(r, e);
+}
+
+/* Joining takes shards from the others, and those shards stand still until they are restored. So a
+ * standby first copies all state, unless nobody else works, or the group already waits for it. */
+static int begin_warm_up(struct rebalancer *r, struct error *e)
+{
+    struct members members;
+    int rc = members_list(&r->group.admin, r->share->prefix, &members, e);
+    r->warm_up.is_over =
+        rc != 0 || members.count == 0 || members_have(&members, r->share->instance);
+    members_deinit(&members);
+    if (r->warm_up.is_over) {
+        return rc;
+    }
+    log_info("%s: copying the states before joining", r->share->label);
+    outage_note(&r->wait, "it copies the states before it joins its group");
+    r->step = warm_up;
+    r->behind = 0;
+    r->warm_up.moved_us = r->warm_up.pass_us = clock_elapsed_us();
+    r->warm_up.last_took_us = INT64_MAX;
+    rc = owners_read_stamps(&r->group.admin, r->share, r->assignment.logs, e);
+    return rc == 0 ? follower_start(&r->follower, r->assignment.logs, SHARDS_ALL, e) : rc;
+}
+
 /* A new producer ends the transaction that this instance may have left open. */
 static int set_up(struct rebalancer *r, struct error *e)
 {
@@ -261,6 +315,9 @@ static int set_up(struct rebalancer *r, struct error *e)
         *a = (struct assignment){.logs = a->logs};
     }
     int rc = changelogs_create_topics(a->logs, &r->group.admin, r->share, e);
+    if (rc == 0 && !r->warm_up.is_over && settings_flag(&r->share->settings, "standby")) {
+        return begin_warm_up(r, e);
+    }
     if (rc == 0) {
         group_join(&r->group);
     }
@@ -414,6 +471,7 @@ static void try_again(struct rebalancer *r, struct error *e)
         outage_note(&r->wait, "%s", e->message);
     }
     r->has_trouble = true;
+    r->warm_up.is_over = r->warm_up.is_over || r->step == warm_up;
     r->step = r->step == stand_by ? follow_others : set_up;
     r->step_us = clock_elapsed_us() + RETRY_US;
     if (follower_stop(&r->follower, e) != 0) {

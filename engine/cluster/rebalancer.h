@@ -6,8 +6,8 @@
  *     topics ─► producer ─► shards ─► fence former owners ─► catch up ─► claim
  *
  * During an assignment it polls the group and trims the repartition topic. On a standby it also
- * follows the shards of other instances. If the group gives it no shards for three session
- * time-outs, it joins again with a new client.
+ * follows the shards of other instances, and copies all shards before it first joins. If the group
+ * gives it no shards for three session time-outs, it joins again with a new client.
  *
  * @thread the coordinator calls these functions, which do not wait
  */

@@ -160,6 +160,18 @@ def test_cluster_state_is_safe_from_an_instance_that_wakes_up_in_a_transaction(p
         job.send().check()
 
 
+def test_cluster_state_is_copied_by_a_new_standby_before_it_joins(place):
+    job = Counting(place, broker.shared(), cluster="standby = true")
+    job.start("a")
+    job.send().check()
+    job.start("b")
+    job.send().wait_for_shares()
+    job.send().check()
+    job.stop("a").says_not("before joining")
+    job.send().check()
+    job.stop("b").says("copying the states before joining").says_not("rebuilding")
+
+
 def test_cluster_state_may_be_copied_for_a_new_instance(place):
     job = Counting(place, broker.shared())
     job.run("a")
