@@ -3,10 +3,12 @@
 local mill = require "tidemill"
 
 local brokers, from = mill.arg("brokers"), mill.arg("from")
+local kind = mill.arg("kind")
 local mark = mill.arg("mark") -- the reload changes it
 local job = mill.job(from, {
    batch = "200ms", workers = 1,
-   cluster = mill.arg("instances") ~= "1" and { brokers = brokers } or nil,
+   cluster = mill.arg("instances") ~= "1" and { brokers = brokers, standby = kind == "standby" }
+      or nil,
 })
 local events = job:kafka { brokers = brokers, topics = from, format = "json" }
 
@@ -17,9 +19,12 @@ local function count(state)
 end
 
 local rows
-if mill.arg("kind") == "states" then -- a row for each event
+if kind ~= "windows" then -- a row for each event that has a page
    rows = events:map_to_pair(function(e) return e.user, { e.time, e.page } end)
-      :map_with_state(function(_, e, state) return { e[1], e[2], count(state) } end):named("users")
+      :map_with_state(function(_, e, state)
+         local n = count(state)
+         if e[2] then return { e[1], e[2], n } end
+      end):named("users")
       :map_to_pair(function(e) return e[2], e end)
       :map_with_state(function(_, e, state)
          return ("%d %s %d %d"):format(e[1], mark, e[3], count(state))

@@ -17,12 +17,13 @@ from typing import Any
 
 from . import broker
 from .cluster_cpu import wait_for_shares
-from .places import BENCH
+from .places import BENCH, EVENTS
 from .programs import Failure, Unavailable, call, scratch
 from .report import Measure, quantile
 from .workloads import Result, Workload
 
 USERS, PAGES, WINDOW_MS = 1000, 100, 100
+IDLE_USERS = 2_000_000  # in the state of `standby`; --events scales them
 PATIENCE_S = 120
 CALM_S = 2  # after a change, until the backlog is gone
 
@@ -56,6 +57,14 @@ class Traffic:
     first_ms: int = 0
     rows: list[Row] = field(default_factory=list)
     has_ended: threading.Event = field(default_factory=threading.Event)
+
+    def add_idle_users(self, count: int) -> None:
+        producer = kafka().Producer({"bootstrap.servers": broker.address(),
+                                     "queue.buffering.max.messages": count + 1})
+        for number in range(count):
+            producer.produce(self.source, f'{{"time":0,"user":"idle{number}"}}',
+                             partition=number % broker.PARTITIONS)
+        producer.flush(PATIENCE_S)
 
     def send(self) -> None:
         producer = kafka().Producer({"bootstrap.servers": broker.address(), "linger.ms": 0,
@@ -120,7 +129,7 @@ class Round:
                  stack: contextlib.ExitStack) -> None:
         self.tidemill, self.folder, self.settings, self.stack = tidemill, folder, settings, stack
         self.traffic = Traffic(settings["from"], settings["to"])
-        self.step_ms = 1 if settings["kind"] == "states" else WINDOW_MS
+        self.step_ms = WINDOW_MS if settings["kind"] == "windows" else 1
         self.processes: list[subprocess.Popen[bytes]] = []
         self.logs: list[Path] = []
 
@@ -182,8 +191,8 @@ class Round:
 class ClusterDelay(Workload):
     name = "cluster_delay"
     title = "-1: a single job; -3: three instances. Two shuffles, batches of 200 ms; in seconds"
-    variants = ["states-1", "states-3", "windows-1", "windows-3"]
-    base = {"states-3": "states-1", "windows-3": "windows-1"}
+    variants = ["states-1", "states-3", "windows-1", "windows-3", "standby-3"]
+    base = {"states-3": "states-1", "windows-3": "windows-1", "standby-3": "states-1"}
     measures = [Measure("median_ms", "median age", scale=1e-3),
                 Measure("p99_ms", "p99 age", scale=1e-3, in_full=True, ratio=True),
                 Measure("reload_ms", "pause of a reload", scale=1e-3),
@@ -200,7 +209,10 @@ class ClusterDelay(Workload):
             one.start()
         if instances > 1:
             wait_for_shares(one.logs)
+        if one.settings["kind"] == "standby":
+            one.traffic.add_idle_users(IDLE_USERS * self.sizes.events // EVENTS)
         with one.traffic.flowing():
+            one.watch(0)  # until the backlog is gone
             one.watch(CALM_S)
             ages = [row.read_ms - row.due_ms for row in one.watch(self.sizes.latency_ms / 500)]
             changes = {"reload_ms": one.watch(CALM_S, one.reload)}
