@@ -1,7 +1,7 @@
 """How old a cluster's results are, and how long a reload or a new instance pauses them.
 
-An event is sent each millisecond, and has the time at which it was due. So a late sender hides
-nothing. A row's age ends when a reader of committed messages has it.
+An event is due each millisecond, and has that time. So a late sender hides nothing.
+A row's age ends when a reader of committed messages has it.
 """
 import collections
 import contextlib
@@ -25,6 +25,7 @@ from .workloads import Result, Workload
 USERS, PAGES, WINDOW_MS = 1000, 100, 100
 IDLE_USERS = 2_000_000  # in the state of `standby`; --events scales them
 PATIENCE_S = 120
+SEND_EVERY_S = 0.02  # more requests would keep the broker busier than the cluster does
 CALM_S = 2  # after a change, until the backlog is gone
 
 
@@ -71,7 +72,7 @@ class Traffic:
                                      "max.in.flight": 1})
         producer.list_topics(self.source, PATIENCE_S)
         self.first_ms = due_ms = int(now_ms()) // WINDOW_MS * WINDOW_MS
-        while not self.has_ended.wait(0.01):
+        while not self.has_ended.wait(SEND_EVERY_S):
             times = range(due_ms, int(now_ms()))
             due_ms += len(times)
             for ms in times:
@@ -214,7 +215,7 @@ class ClusterDelay(Workload):
         with one.traffic.flowing():
             one.watch(0)  # until the backlog is gone
             one.watch(CALM_S)
-            ages = [row.read_ms - row.due_ms for row in one.watch(self.sizes.latency_ms / 500)]
+            ages = [row.read_ms - row.due_ms for row in one.watch(self.sizes.latency_ms / 1000)]
             changes = {"reload_ms": one.watch(CALM_S, one.reload)}
             if instances > 1:
                 changes["join_ms"] = one.watch(CALM_S, one.add_instance)
