@@ -35,7 +35,7 @@ def now_ms() -> float:
 
 def kafka() -> Any:
     try:
-        import confluent_kafka
+        import confluent_kafka  # type: ignore[import]
     except ImportError as e:
         raise Unavailable("it needs python3-confluent-kafka") from e
     return confluent_kafka
@@ -110,7 +110,7 @@ class Traffic:
 def longest_pause_ms(rows: list[Row]) -> float:
     """The longest time for which the oldest missing row stayed the same. So a pause of a single
     shard counts, although the others give rows. @param rows: in the order in which they were due"""
-    complete_ms = itertools.accumulate((row.read_ms for row in rows), max)
+    complete_ms: Iterator[float] = itertools.accumulate((row.read_ms for row in rows), max)
     return max(after - before for before, after in itertools.pairwise(complete_ms))
 
 
@@ -234,7 +234,8 @@ class ClusterDelay(Workload):
             settings = {"brokers": broker.address(), "kind": kind, "instances": instances,
                         "from": source, "to": target, "mark": "old"}
             one = Round(self.build.tidemill, scratch(self.name), settings, stack)
-            return self.measure(one, int(instances))
+            result = self.measure(one, int(instances))
+        return result
 
     def delete_topics(self, cluster: str) -> None:
         client = kafka().Producer({"bootstrap.servers": broker.address()})
