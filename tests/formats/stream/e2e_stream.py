@@ -196,3 +196,11 @@ def test_a_reader_of_json_that_meets_pairs_names_the_format(place, key, value):
     script(place, "reader", 'job:file_stream("mid", { format = "json" }):to_stdout()')
     cut.once("writer").exits(0)
     cut.once("reader").says('format = "stream"')
+
+
+def test_the_loops_of_a_reader_are_compiled(place):
+    cut = Linked(place, "events" + ORDERS, 's:map_keys("user")' + BY_USER, "pairs changes")
+    cut.add(*[{"order": n, "user": n % 5, "cents": 50} for n in range(3000)])
+    cut.once("writer").exits(0)
+    report = place.run("explain", "reader.lua").exits(0).out
+    check(b"segment 2: compiled" in report, "the report is {}", report[-500:])

@@ -40,7 +40,9 @@ local HEAD = {
    write = function(w, node)
       rows.read_time(w, node)
       groups.read_value(w)
-      w:add("if v == %s then v = nil end", w:constant("stands_for_null", NULL))
+      -- LuaJIT compiles no comparison of a view with a string.
+      w:add("if type(v) == 'string' and v == %s then v = nil end",
+         w:constant("stands_for_null", NULL))
       if node.keyed and node.changes.shares_keys then w:add("k = k[2]") end
    end,
 }
