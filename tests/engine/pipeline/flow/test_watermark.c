@@ -9,7 +9,8 @@
 
 static struct watermark make(int64_t max_delay, int64_t idle, bool once)
 {
-    return watermark_with((struct watermark_options){max_delay, idle, once, 0, false});
+    return watermark_with(
+        (struct watermark_options){.max_delay_ms = max_delay, .idle_ms = idle, .once = once});
 }
 
 static void saw(struct watermark *w, uint16_t source, uint64_t partition, int64_t time_ms)
