@@ -34,7 +34,7 @@ def way_of(beginning):
     return way.split("`")[1]
 
 
-@pytest.mark.quick
+@pytest.mark.gate
 def test_cluster_limits_each_have_a_test():
     for what in ROWS:
         count = sum(what.lstrip("[").startswith(beginning) for beginning in FOLLOWED)

@@ -9,6 +9,7 @@
 ---     frame                      how its input is cut by default (api/frames.lua). For a binary
 ---                                format a message is one frame, unless the option `frame` is set
 ---     gives_strings              it has no decoder: a script gets the bytes of each record
+---     borrows_decoder            it has none of its own: its `check` chooses another format for C
 ---     is_hidden                  scripts cannot choose it by its name
 ---     has_types                  the option `types` applies, and all options of values
 ---     has_types_with             the same, but only together with this option

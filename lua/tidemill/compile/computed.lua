@@ -197,7 +197,7 @@ end
 --- @return string? nil for an operator without such aggregates
 function M.of(node)
    if MAY_INVERT[node.kind] then return of_reducing(node) end
-   if not (node.stage and node.window) or node.window.is_by_batch then return nil end
+   if not node.window or node.decodes or node.window.is_by_batch then return nil end
    local lines = {}
    for i, aggregate in ipairs(node.parts or {}) do
       lines[i] = ("%s\t%s\t%s\n"):format(node.is_single and "" or quoted(aggregate.name),

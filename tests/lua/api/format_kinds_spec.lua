@@ -8,7 +8,9 @@ it("each format of a room has a struct in C, and each struct a format", function
       for which, declared in pairs { format = "formats", table_format = "table_formats" } do
          local in_c, in_lua = {}, {}
          for _, name in ipairs((room.kinds or {})[which] or {}) do in_c[name] = true end
-         for name in pairs(room[declared] or {}) do in_lua[name] = true end
+         for name, can in pairs(room[declared] or {}) do
+            in_lua[name] = not can.borrows_decoder or nil
+         end
          assert.same(in_c, in_lua)
       end
    end

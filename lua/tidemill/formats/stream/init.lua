@@ -15,7 +15,7 @@ return {
    },
    kinds = { row_view = { "stream" } },
    code = { formats = "format", cluster_feeding = "feeding" },
-   formats = { stream = { order = 15, group = "stream_input" } },
+   formats = { stream = { order = 15, group = "stream_input", borrows_decoder = true } },
    groups = {
       stream_input = {
          summary = "Reads the stream of another job.",
