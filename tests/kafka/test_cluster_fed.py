@@ -67,6 +67,19 @@ def test_a_repair_and_a_new_data_directory_keep_the_reader_of_a_topic_right(plac
     cut.once("writer", "--adopt", f"kafka:{events}").exits(0)
 
 
+@pytest.mark.gate
+def test_notes_stay_around_rows_that_workers_have_written_to_disk(place):
+    kafka = broker.shared()
+    topic = kafka.topic()
+    cut = Linked(place, TIMED + ':key_by("id"):latest()', "s", "pairs time changes",
+                 link=link_through(kafka, topic))
+    cut.add(*[{"id": n, "t": T0, "pad": "x" * 20000} for n in range(600)])
+    cut.once("writer", "--keep-open").exits(0)
+    lines = [json.loads(message.value()) for message in read_settled(kafka, topic)]
+    check_equal([("loading" in line, "watermark" in line) for line in lines],
+                [(True, False), *[(False, False)] * 600, (False, True)], "the kinds of the lines")
+
+
 def cluster_script(job, body):
     job.place.write("job.lua", f"""local mill = require "tidemill.v2"
 local brokers = "{job.kafka.address}"

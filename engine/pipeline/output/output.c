@@ -78,8 +78,7 @@ static char *name_file(const struct output *o, uint64_t epoch)
 
 struct rows_outlet *outbox_begin(const struct output *o, uint64_t epoch)
 {
-    bool gets_notes = o->graph->event_count > 0; /* no worker writes them */
-    if (!o->ops->writes_extents || o->form != NULL || gets_notes) {
+    if (!o->ops->writes_extents || o->form != NULL) {
         return NULL;
     }
     OWNED char *name = name_file(o, epoch);

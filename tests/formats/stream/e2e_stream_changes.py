@@ -129,15 +129,6 @@ def test_a_withdrawal_is_as_late_as_its_record(place, head, holds):
     check_equal(cut.rows(), cut.rows("whole"), "the rows")
 
 
-@pytest.mark.gate
-def test_notes_stay_around_rows_that_do_not_fit_in_memory(place):
-    cut = Linked(place, TIMED + ':key_by("id"):latest()', "s", "pairs time changes")
-    write(cut, *[{"id": n, "t": T0, "pad": "x" * 20000} for n in range(600)])
-    lines = cut.rows("mid")
-    check_equal([("loading" in line, "watermark" in line) for line in lines],
-                [(True, False), *[(False, False)] * 600, (False, True)], "the kinds of the lines")
-
-
 TOO_FEW = ('s:map_keys(function() return "all" end):running():count()'
            ':alert { when = function(n) return n < 6 end }')
 
