@@ -265,7 +265,8 @@ end
 function M.cut(case, needs)
    local number = random(#case.steps)
    local cut, more = cut_at(case, number, pick(places_in(case.steps[number])))
-   if not cut then return nil end
+   -- Two jobs that read one source have no common order for its records of equal time.
+   if not cut or cut.writer:find("others") and cut.reader:find("others") then return nil end
    case.cut = cut
    for need, is_needed in pairs(more) do needs[need] = needs[need] or is_needed end
    return needs
