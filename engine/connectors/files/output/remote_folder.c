@@ -112,17 +112,39 @@ static int drop_if_same(const struct disk *disk, const char *hidden, const char 
     return rc == 0 ? 1 : rc;
 }
 
-/* After --publish-again the batch's name may be taken. Then the name's last number is increased. */
-static int move_to_free_name(const struct disk *disk, const char *path, const char *to,
-                             struct error *e)
+/* After --publish-again the batch's name may be taken. Then the name's last number is increased.
+ * @param taken  out: the name that was tried last; the caller frees it */
+static int take_free_name(const struct disk *disk, const char *path, const char *to, char **taken,
+                          struct error *e)
 {
     const char *digits = strrchr(to, '-') + 1;
     char *end = NULL;
     int rc = 1;
     for (unsigned long number = strtoul(digits, &end, 10); rc == 1; number++) {
-        OWNED char *part = text_format("%.*s%04lu%s", (int)(digits - to), to, number, end);
-        rc = disk_rename_new(disk, path, part, e);
-        rc = rc == 1 ? drop_if_same(disk, path, part, e) : rc;
+        memory_free(*taken);
+        *taken = text_format("%.*s%04lu%s", (int)(digits - to), to, number, end);
+        rc = disk_rename_new(disk, path, *taken, e);
+        rc = rc == 1 ? drop_if_same(disk, path, *taken, e) : rc;
+    }
+    return rc;
+}
+
+static int move_to_free_name(const struct disk *disk, const char *path, const char *to,
+                             struct error *e)
+{
+    OWNED char *taken = NULL;
+    return take_free_name(disk, path, to, &taken, e);
+}
+
+/* No later sync saves a name whose sync has failed. So the file is hidden again, and the next
+ * connection renames it anew. */
+static int save_name(const struct remote_folder *f, const char *path, const char *part,
+                     struct error *e)
+{
+    int rc = disk_sync_folder(f->disk, f->folder, e);
+    if (rc != 0) {
+        struct error ignored;
+        (void)!disk_rename_new(f->disk, part, path, &ignored);
     }
     return rc;
 }
@@ -134,9 +156,10 @@ static int give_name(const struct remote_folder *f, const struct mark *mark, con
     OWNED_TARGET t = target_of(f->disk, f->folder, mark->store_id);
     target_part_name(&t, mark->epoch, 0, strrchr(path, '.') + 1, name);
     OWNED char *part = text_path(f->folder, name);
-    int rc = move_to_free_name(f->disk, path, part, e);
+    OWNED char *taken = NULL;
+    int rc = take_free_name(f->disk, path, part, &taken, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
-    rc = rc == 0 ? disk_sync_folder(f->disk, f->folder, e) : rc;
+    rc = rc == 0 ? save_name(f, path, taken, e) : rc;
     return rc == 0 ? disk_sync_folder(f->disk, f->hidden, e) : rc;
 }
 
