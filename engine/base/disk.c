@@ -205,7 +205,8 @@ int disk_make_folder_safe(const struct disk *d, const char *path, struct error *
     int rc = disk_make_folder(d, path, e);
     while (rc == 0 && strcmp(at, above) != 0) {
         rc = disk_sync_folder(d, above, e);
-        rc = rc == MILL_EIO ? 0 : rc; /* a parent may allow passing through, but not reading */
+        /* A parent may allow passing through, but not reading. */
+        rc = rc == MILL_EIO && d->ops == NULL && access(above, R_OK) != 0 ? 0 : rc;
         memory_free(at);
         at = above;
         above = text_folder_of(at);

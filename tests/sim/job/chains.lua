@@ -261,12 +261,20 @@ local function cut_at(case, number, place)
    return needs and cut, needs
 end
 
+--- After a second join in time, the order of ties is fixed only for one script.
+local function has_hashed_ties(case)
+   local joins = 0
+   for _, stage in ipairs(plan(case, case.body).stages) do
+      joins = joins + (stage.node.pairs_in_time and 1 or 0)
+   end
+   return joins > 1
+end
+
 --- Give a case a `cut` at a random place. @return table? needs of both halves; nil: none fits
 function M.cut(case, needs)
    local number = random(#case.steps)
    local cut, more = cut_at(case, number, pick(places_in(case.steps[number])))
-   -- Two jobs that read one source have no common order for its records of equal time.
-   if not cut or cut.writer:find("others") and cut.reader:find("others") then return nil end
+   if not cut or has_hashed_ties(case) then return nil end
    case.cut = cut
    for need, is_needed in pairs(more) do needs[need] = needs[need] or is_needed end
    return needs

@@ -314,13 +314,26 @@ static int connect_folder(struct remote *r, struct mark *found, struct error *e)
     return rc == 0 && other != NULL ? meet_other(of(r), other, found, e) : as_down(rc, e);
 }
 
+/* As in save_name, a folder whose name was not saved must be made anew. Only empty ones go. */
+static int make_hidden(const struct remote_folder *f, struct error *e)
+{
+    struct disk_entry before = {.exists = true};
+    int rc = disk_stat(f->disk, f->folder, &before, e);
+    rc = rc == 0 ? disk_make_folder_safe(f->disk, f->hidden, e) : rc;
+    struct error ignored;
+    if (rc != 0 && disk_remove_folder(f->disk, f->hidden, &ignored) == 0 && !before.exists) {
+        (void)!disk_remove_folder(f->disk, f->folder, &ignored);
+    }
+    return rc;
+}
+
 static int put_mark(struct remote *r, const struct mark *mark, struct error *e)
 {
     const struct remote_folder *f = of(r);
     struct folder_lock *lock = NULL;
     struct mark replaced = {0};
     OWNED char *other = NULL;
-    int rc = disk_make_folder_safe(f->disk, f->hidden, e);
+    int rc = make_hidden(f, e);
     rc = rc == 0 ? take_lock(f, &lock, e) : rc;
     rc = rc == 0 ? recover(f, &replaced, &other, e) : rc;
     rc = rc == 0 || rc == MILL_ENOENT ? write_mark(f, mark, e) : rc;
