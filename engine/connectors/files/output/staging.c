@@ -179,12 +179,26 @@ static int make_partition(const struct walk *w, const char *from, const char *to
     return rc;
 }
 
+/* No later sync saves a name whose sync has failed, so the next try must move the file anew. */
+static void move_back(const struct disk *disk, const char *from, const char *to,
+                      const struct disk_entry *staged)
+{
+    struct error ignored;
+    struct disk_entry moved;
+    if (disk_stat(disk, to, &moved, &ignored) == 0 && moved.exists &&
+        moved.device == staged->device && moved.inode == staged->inode) {
+        (void)!disk_rename_new(disk, to, from, &ignored);
+    }
+}
+
 /* A reader may remove a partition at any time. */
 static int move_file(const struct walk *w, const char *from, const char *to, struct error *e)
 {
     const struct disk *disk = w->staging->target->disk;
     OWNED char *folder = text_folder_of(to);
-    int rc = FAILPOINT_RESULT(file_output_before_rename, e);
+    struct disk_entry staged = {0};
+    int rc = from != NULL && syncs_singly(disk, w->index) ? disk_stat(disk, from, &staged, e) : 0;
+    rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
     rc = rc == 0 && from != NULL ? w->staging->move(disk, from, to, e) : rc;
     if (rc == MILL_ENOENT) {
         rc = disk_make_folder_safe(disk, folder, e);
@@ -195,6 +209,9 @@ static int move_file(const struct walk *w, const char *from, const char *to, str
         return rc;
     }
     rc = disk_sync_folder(disk, folder, e);
+    if (rc != 0 && staged.exists) {
+        move_back(disk, from, to, &staged);
+    }
     return rc == MILL_ENOENT ? 0 : rc;
 }
 
