@@ -182,11 +182,25 @@ static int move_staged(const struct remote_folder *f, const struct mark *mark, s
     return rc == 0 ? staging_forget(&s, e) : rc;
 }
 
+/* The transaction may have ended because the sync of its mark failed. Then write the mark anew. */
+static int renew_mark(const struct remote_folder *f, const struct mark *mark, struct error *e)
+{
+    OWNED char *name = mark_to_line(mark);
+    bool is_unfinished = false;
+    int rc = 0;
+    FOR_EACH_FILE (file, f->disk, f->hidden, &rc, e) {
+        is_unfinished = is_unfinished || text_starts_with(file.name, name);
+    }
+    return rc == 0 && is_unfinished ? write_mark(f, mark, e) : rc;
+}
+
 /* Reads the mark, and ends the transaction that a crash or a failure interrupted. Needs the
  * lock. */
 static int recover(const struct remote_folder *f, struct mark *found, char **other, struct error *e)
 {
     int rc = read_mark(f, found, other, e);
+    bool is_own = *other == NULL && found->store_id == f->base.remote.base.env->store_id;
+    rc = rc == 0 && is_own ? as_down(renew_mark(f, found, e), e) : rc;
     rc = rc == 0 ? as_down(move_staged(f, found, e), e) : rc;
     if (rc != 0) {
         return rc;
