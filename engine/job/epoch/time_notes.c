@@ -36,6 +36,18 @@ static struct watermark_note note_of(const struct times *t, const struct epoch *
     return note;
 }
 
+/* Also of records that gave no row. At the end of the input, deadlines up to it are due. */
+static int64_t largest_of(const struct times *t, const struct graph_output *o)
+{
+    int64_t largest_ms = WATERMARK_NONE;
+    for (uint32_t i = 0; i < o->event_count; i++) {
+        const struct watermark *w = &t->marks[o->events[i]];
+        int64_t ms = watermark_holds_back(w) ? w->next.believed.time_ms : w->next_largest_ms;
+        largest_ms = max_i64(largest_ms, ms);
+    }
+    return largest_ms;
+}
+
 static bool is_loading(const struct catch_up *sources, const struct graph_output *o)
 {
     bool is = false;
@@ -60,8 +72,9 @@ void time_notes_begin(struct time_notes *n, const struct times *t, const struct 
     const struct graph *g = t->job->graph;
     for (uint32_t i = 0; i < g->output_count; i++) {
         if (g->outputs[i].event_count > 0 && !n->last[i].is_known) {
-            n->last[i] = (struct time_note){true, note_of(t, epoch, &g->outputs[i]),
-                                            epoch->clock_ms, epoch->clock_ms};
+            n->last[i] =
+                (struct time_note){true, note_of(t, epoch, &g->outputs[i]), epoch->clock_ms,
+                                   epoch->clock_ms, largest_of(t, &g->outputs[i])};
         }
         n->next[i] = n->last[i];
     }
@@ -79,7 +92,8 @@ bool time_notes_is_due(const struct time_notes *n, const struct times *t, const 
         return false;
     }
     struct watermark_note now = note_of(t, epoch, o);
-    if (now.earned_ms != last->times.earned_ms || now.reach_ms < last->times.reach_ms) {
+    if (now.earned_ms != last->times.earned_ms || now.reach_ms < last->times.reach_ms ||
+        largest_of(t, o) > last->largest_ms) {
         return true;
     }
     int64_t pause_ms = (epoch->clock_ms - last->moved_ms) / PAUSE_PART;
@@ -157,6 +171,8 @@ void time_notes_add(struct time_notes *n, const struct times *t, const struct ep
     OWNED_BUFFER members = {.max = NOTE_BYTES_MAX};
     if (g->event_count > 0) {
         add_times(&members, &n->next[output], note_of(t, epoch, g), epoch->clock_ms);
+        n->next[output].largest_ms = largest_of(t, g);
+        add_time(&members, "largest", n->next[output].largest_ms);
     }
     (void)!buffer_printf(&members, "%s",
                          stays_loading        ? LOADING

@@ -3,7 +3,7 @@
  * are still coming. A *note* is one more row, after the epoch's other rows. It is JSON: the
  * output's setting `note_begins`, and then some of
  *
- *     ,"watermark":EARNED,"clock":REACH,"quiet_at":MS,"loading":BOOLEAN}
+ *     ,"watermark":EARNED,"clock":REACH,"quiet_at":MS,"largest":MS,"loading":BOOLEAN}
  *
  * The reader has a told watermark (flow/watermark.h), and marks its table (table_marks.h). A note
  * is no row of the script, so tests, forks and syncs do not see it.
@@ -19,6 +19,7 @@ struct time_note {
     struct watermark_note times;
     int64_t written_ms; /**< by epoch.clock_ms, like the next */
     int64_t moved_ms;   /**< when times.earned_ms last changed */
+    int64_t largest_ms; /**< of the job's input */
 };
 
 struct time_notes {

@@ -85,6 +85,10 @@ local function make(linker, node)
          check_time(line.quiet_at or -1, "quiet_at")
       event.has_note, event.note_earned_ms = 1, earned
       event.note_reach_ms, event.note_quiet_at_ms = reach, quiet_at
+      local largest = check_time(line.largest or -1, "largest")
+      if largest > event.seen_ms and largest <= event.punctual_ms then
+         event.seen_ms, event.seen_at = largest, linker.control.i
+      end
       return true
    end
 
