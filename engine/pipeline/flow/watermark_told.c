@@ -62,6 +62,7 @@ void watermark_advance_told(struct watermark *w, bool has_more)
     b->clock_ms = own != NULL ? own->next.ahead_ms
                   : is_heard  ? b->believed.time_ms
                               : WATERMARK_NONE;
+    b->clock_ms = w->options.once ? WATERMARK_NONE : b->clock_ms; /* such a run has no silence */
     b->runs_alone = b->clock_ms > w->next_ms;
     b->believed.time_ms = max_i64(b->believed.time_ms, max_i64(b->clock_ms, w->next_ms));
     w->is_quiet = w->is_quiet && !has_more;
