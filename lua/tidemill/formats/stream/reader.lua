@@ -60,6 +60,21 @@ local function read_key(line)
    return k
 end
 
+---@param note any a view
+---@param event any its struct mill_event
+---@param index integer of the note in its chunk
+local function take_times(note, event, index)
+   local earned = check_time(note.watermark, "watermark")
+   local reach = check_time(note.clock or -1, "clock")
+   local quiet_at = check_time(note.quiet_at or -1, "quiet_at")
+   local largest = check_time(note.largest or -1, "largest")
+   event.has_note, event.note_earned_ms = 1, earned
+   event.note_reach_ms, event.note_quiet_at_ms = reach, quiet_at
+   if largest > event.seen_ms and largest <= event.punctual_ms then
+      event.seen_ms, event.seen_at = largest, index
+   end
+end
+
 ---@param linker table
 ---@param node table
 ---@return table made
@@ -79,16 +94,7 @@ local function make(linker, node)
       local has_time = event and cell_of(line, "watermark").kind ~= EMPTY
       if not has_time and cell_of(line, "loading").kind == EMPTY then return false end
       mark(line.loading == true)
-      if not has_time then return true end
-      local earned = check_time(line.watermark, "watermark")
-      local reach, quiet_at = check_time(line.clock or -1, "clock"),
-         check_time(line.quiet_at or -1, "quiet_at")
-      event.has_note, event.note_earned_ms = 1, earned
-      event.note_reach_ms, event.note_quiet_at_ms = reach, quiet_at
-      local largest = check_time(line.largest or -1, "largest")
-      if largest > event.seen_ms and largest <= event.punctual_ms then
-         event.seen_ms, event.seen_at = largest, linker.control.i
-      end
+      if has_time then take_times(line, event, linker.control.i) end
       return true
    end
 
