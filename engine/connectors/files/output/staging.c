@@ -164,6 +164,16 @@ static int walk_list(struct walk w, struct error *e)
     return rc == 0 ? sync_rest(w.staging, w.index, e) : rc;
 }
 
+/* No later sync saves a name whose sync has failed, so the next try must make the folders anew. */
+static void remove_empty_partition(const struct target *t, const char *to)
+{
+    struct error ignored;
+    OWNED char *path = text_folder_of(to);
+    while (strlen(path) > strlen(t->folder) && disk_remove_folder(t->disk, path, &ignored) == 0) {
+        *strrchr(path, '/') = '\0';
+    }
+}
+
 static int make_partition(const struct walk *w, const char *from, const char *to, struct error *e)
 {
     const struct target *t = w->staging->target;
@@ -176,10 +186,13 @@ static int make_partition(const struct walk *w, const char *from, const char *to
             rc = disk_sync_folder(t->disk, path, e);
         }
     }
+    if (rc != 0 && must_sync) {
+        remove_empty_partition(t, to);
+    }
     return rc;
 }
 
-/* No later sync saves a name whose sync has failed, so the next try must move the file anew. */
+/* Likewise, the next try must move a file anew. */
 static void move_back(const struct disk *disk, const char *from, const char *to,
                       const struct disk_entry *staged)
 {
