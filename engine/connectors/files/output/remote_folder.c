@@ -137,7 +137,7 @@ static int move_to_free_name(const struct disk *disk, const char *path, const ch
 }
 
 /* No later sync saves a name whose sync has failed. So the file is hidden again, and the next
- * connection renames it anew. */
+ * connection renames it again. */
 static int save_name(const struct remote_folder *f, const char *path, const char *part,
                      struct error *e)
 {
@@ -182,7 +182,7 @@ static int move_staged(const struct remote_folder *f, const struct mark *mark, s
     return rc == 0 ? staging_forget(&s, e) : rc;
 }
 
-/* The transaction may have ended because the sync of its mark failed. Then write the mark anew. */
+/* Writes the mark of an unfinished transaction again, since its sync may have failed. */
 static int renew_mark(const struct remote_folder *f, const struct mark *mark, struct error *e)
 {
     OWNED char *name = mark_to_line(mark);
@@ -328,7 +328,7 @@ static int connect_folder(struct remote *r, struct mark *found, struct error *e)
     return rc == 0 && other != NULL ? meet_other(of(r), other, found, e) : as_down(rc, e);
 }
 
-/* As in save_name, a folder whose name was not saved must be made anew. Only empty ones go. */
+/* If a sync fails, this removes the empty folders, so that the next try makes them again. */
 static int make_hidden(const struct remote_folder *f, struct error *e)
 {
     struct disk_entry before = {.exists = true};

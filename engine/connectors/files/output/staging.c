@@ -164,7 +164,7 @@ static int walk_list(struct walk w, struct error *e)
     return rc == 0 ? sync_rest(w.staging, w.index, e) : rc;
 }
 
-/* No later sync saves a name whose sync has failed, so the next try must make the folders anew. */
+/* No later sync saves a name whose sync has failed, so the next try must make the folders again. */
 static void remove_empty_partition(const struct target *t, const char *to)
 {
     struct error ignored;
@@ -192,7 +192,7 @@ static int make_partition(const struct walk *w, const char *from, const char *to
     return rc;
 }
 
-/* Likewise, the next try must move a file anew. */
+/* Stages a file again after the sync of its new name has failed, so the next try moves it. */
 static void move_back(const struct disk *disk, const char *from, const char *to,
                       const struct disk_entry *staged)
 {
