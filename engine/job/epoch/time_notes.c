@@ -39,13 +39,7 @@ static struct watermark_note note_of(const struct times *t, const struct epoch *
 /* Also of records that gave no row. At the end of the input, deadlines up to it are due. */
 static int64_t largest_of(const struct times *t, const struct graph_output *o)
 {
-    int64_t largest_ms = WATERMARK_NONE;
-    for (uint32_t i = 0; i < o->event_count; i++) {
-        const struct watermark *w = &t->marks[o->events[i]];
-        int64_t ms = watermark_holds_back(w) ? w->next.believed.time_ms : w->next_largest_ms;
-        largest_ms = max_i64(largest_ms, ms);
-    }
-    return largest_ms;
+    return times_largest(t, o->events, o->event_count);
 }
 
 static bool is_loading(const struct catch_up *sources, const struct graph_output *o)

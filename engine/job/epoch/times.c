@@ -255,16 +255,22 @@ static void fill_event_windows(const struct times *t, const struct stage_task *o
     task->stored_until_ms = is_unknown ? WATERMARK_END : window_scaled(&s->window, stored_until_ms);
 }
 
+int64_t times_largest(const struct times *t, const uint32_t *events, uint32_t count)
+{
+    int64_t largest_ms = WATERMARK_NONE;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct watermark *w = &t->marks[events[i]];
+        int64_t ms = watermark_holds_back(w) ? w->next.believed.time_ms : w->next_largest_ms;
+        largest_ms = max_i64(largest_ms, ms);
+    }
+    return largest_ms;
+}
+
 /* See stage_task.last_record_ms. */
 static int64_t last_record_of(const struct times *t, const struct graph_stage *s)
 {
-    int64_t last_ms = t->closes_all || job_is_bounded(t->job) ? WATERMARK_NONE : WATERMARK_END;
-    for (uint32_t i = 0; i < s->event_count; i++) {
-        const struct watermark *w = &t->marks[s->events[i]];
-        int64_t ms = watermark_holds_back(w) ? w->next.believed.time_ms : w->next_largest_ms;
-        last_ms = ms > last_ms ? ms : last_ms;
-    }
-    return last_ms;
+    bool has_last = t->closes_all || job_is_bounded(t->job);
+    return has_last ? times_largest(t, s->events, s->event_count) : WATERMARK_END;
 }
 
 bool times_is_due(const struct times *t, int64_t every_ms)

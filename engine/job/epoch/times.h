@@ -93,6 +93,8 @@ void times_advance(struct times *t, const struct pool *pool, struct outages_epoc
 /** Set the task's times: up to where windows close, and whether its input is due.
  *  @param stage  the stage whose times apply to the task */
 void times_fill_task(const struct times *t, uint32_t stage, struct stage_task *task);
+/** Return the largest time that these event times believe, with the running epoch's records. */
+int64_t times_largest(const struct times *t, const uint32_t *events, uint32_t count);
 /** Whether the operators after a window over batches run in this epoch.
  *  @param every_ms  the window's slide; 0: there is no window */
 bool times_is_due(const struct times *t, int64_t every_ms);
