@@ -131,13 +131,46 @@ int staging_write(const struct staging *s, const struct publication *p, uint64_t
 
 /* --- moving --- */
 
+struct move {
+    char *from;
+    char *to;
+    char *folder;             /* of `to` */
+    struct disk_entry staged; /* it does not exist if the file was moved before */
+};
+
+/* No later sync saves a name whose sync has failed. So a step is undone then, and the next try
+ * makes the name again. */
+struct step {
+    int (*act)(const struct staging *s, const struct move *m, struct error *e);
+    int (*save)(const struct staging *s, const struct move *m, struct error *e);
+    void (*undo)(const struct staging *s, const struct move *m);
+};
+
+/* A step acts on a group of files before it saves any, since then one sync does the work of all. */
 struct walk {
     const struct staging *staging;
-    /* @param from  NULL: the file was moved before */
-    int (*visit)(const struct walk *w, const char *from, const char *to, struct error *e);
+    const struct step *step;
     struct lines lines;
     uint64_t index;
+    struct move group[SINGLE_SYNCS_MAX];
+    uint32_t count;
 };
+
+static int save_group(struct walk *w, struct error *e)
+{
+    int rc = 0;
+    for (struct move *m = w->group; m < w->group + w->count; m++) {
+        rc = rc == 0 ? w->step->save(w->staging, m, e) : rc;
+        if (rc != 0 && m->staged.exists) {
+            w->step->undo(w->staging, m);
+        }
+        memory_free(m->from);
+        memory_free(m->to);
+        memory_free(m->folder);
+    }
+    w->count = 0;
+    return rc;
+}
 
 static int walk_chunk(void *context, struct slice bytes, struct error *e)
 {
@@ -146,94 +179,93 @@ static int walk_chunk(void *context, struct slice bytes, struct error *e)
     int rc = 0;
     w->lines.piece = bytes;
     for (struct slice line; rc == 0 && lines_next(&w->lines, &line) == 1; w->index++) {
-        OWNED char *from = file_path(w->staging, w->index);
-        OWNED char *to = text_format("%s/%.*s", t->folder, (int)line.size, line.data);
-        struct disk_entry entry;
-        rc = disk_stat(t->disk, from, &entry, e);
-        rc = rc == 0 ? w->visit(w, entry.exists ? from : NULL, to, e) : rc;
+        struct move *m = &w->group[w->count++];
+        *m = (struct move){file_path(w->staging, w->index),
+                           .to = text_format("%s/%.*s", t->folder, (int)line.size, line.data)};
+        m->folder = text_folder_of(m->to);
+        rc = disk_stat(t->disk, m->from, &m->staged, e);
+        rc = rc == 0 && m->staged.exists ? w->step->act(w->staging, m, e) : rc;
+        rc = rc == 0 && w->count == SINGLE_SYNCS_MAX ? save_group(w, e) : rc;
     }
     return rc;
 }
 
-static int walk_list(struct walk w, struct error *e)
+static int walk_list(const struct staging *s, const struct step *step, struct error *e)
 {
-    OWNED char *path = list_path(w.staging);
-    w.lines.held.max = LIMIT_RECORD_BYTES_MAX;
-    int rc = file_pieces_each(w.staging->target->disk, path, walk_chunk, &w, e);
+    OWNED char *path = list_path(s);
+    struct walk w = {s, step, .lines.held.max = LIMIT_RECORD_BYTES_MAX};
+    struct error ignored;
+    int rc = file_pieces_each(s->target->disk, path, walk_chunk, &w, e);
+    int saved = save_group(&w, rc == 0 ? e : &ignored);
     buffer_deinit(&w.lines.held);
-    return rc == 0 ? sync_rest(w.staging, w.index, e) : rc;
+    return rc == 0 ? saved : rc;
 }
 
-/* No later sync saves a name whose sync has failed, so the next try must make the folders again. */
-static void remove_empty_partition(const struct target *t, const char *to)
+static int make_partition(const struct staging *s, const struct move *m, struct error *e)
 {
+    return disk_make_folder(s->target->disk, m->folder, e);
+}
+
+static int save_partition(const struct staging *s, const struct move *m, struct error *e)
+{
+    const struct target *t = s->target;
+    OWNED char *path = memory_text(m->folder);
+    int rc = 0;
+    while (rc == 0 && m->staged.exists && strlen(path) > strlen(t->folder)) {
+        *strrchr(path, '/') = '\0';
+        rc = disk_sync_folder(t->disk, path, e);
+    }
+    return rc;
+}
+
+static void remove_partition(const struct staging *s, const struct move *m)
+{
+    const struct target *t = s->target;
     struct error ignored;
-    OWNED char *path = text_folder_of(to);
+    OWNED char *path = memory_text(m->folder);
     while (strlen(path) > strlen(t->folder) && disk_remove_folder(t->disk, path, &ignored) == 0) {
         *strrchr(path, '/') = '\0';
     }
 }
 
-static int make_partition(const struct walk *w, const char *from, const char *to, struct error *e)
+/* A reader may remove a partition at any time. */
+static int move_file(const struct staging *s, const struct move *m, struct error *e)
 {
-    const struct target *t = w->staging->target;
-    OWNED char *path = text_folder_of(to);
-    int rc = from == NULL ? 0 : disk_make_folder(t->disk, path, e);
-    bool must_sync = from != NULL && syncs_singly(t->disk, w->index);
-    for (size_t end = strlen(path); must_sync && rc == 0 && end >= strlen(t->folder); end--) {
-        if (path[end] == '/') {
-            path[end] = '\0';
-            rc = disk_sync_folder(t->disk, path, e);
-        }
+    const struct disk *disk = s->target->disk;
+    int rc = FAILPOINT_RESULT(file_output_before_rename, e);
+    rc = rc == 0 ? s->move(disk, m->from, m->to, e) : rc;
+    if (rc == MILL_ENOENT) {
+        rc = disk_make_folder_safe(disk, m->folder, e);
+        rc = rc == 0 ? s->move(disk, m->from, m->to, e) : rc;
     }
-    if (rc != 0 && must_sync) {
-        remove_empty_partition(t, to);
-    }
-    return rc;
+    return rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
 }
 
-/* Stages a file again after the sync of its new name has failed, so the next try moves it. */
-static void move_back(const struct disk *disk, const char *from, const char *to,
-                      const struct disk_entry *staged)
+static int save_file(const struct staging *s, const struct move *m, struct error *e)
 {
+    int rc = disk_sync_folder(s->target->disk, m->folder, e);
+    return rc == MILL_ENOENT ? 0 : rc;
+}
+
+static void move_back(const struct staging *s, const struct move *m)
+{
+    const struct disk *disk = s->target->disk;
     struct error ignored;
     struct disk_entry moved;
-    if (disk_stat(disk, to, &moved, &ignored) == 0 && moved.exists &&
-        moved.device == staged->device && moved.inode == staged->inode) {
-        (void)!disk_rename_new(disk, to, from, &ignored);
+    if (disk_stat(disk, m->to, &moved, &ignored) == 0 && moved.exists &&
+        moved.device == m->staged.device && moved.inode == m->staged.inode) {
+        (void)!disk_rename_new(disk, m->to, m->from, &ignored);
     }
-}
-
-/* A reader may remove a partition at any time. */
-static int move_file(const struct walk *w, const char *from, const char *to, struct error *e)
-{
-    const struct disk *disk = w->staging->target->disk;
-    OWNED char *folder = text_folder_of(to);
-    struct disk_entry staged = {0};
-    int rc = from != NULL && syncs_singly(disk, w->index) ? disk_stat(disk, from, &staged, e) : 0;
-    rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
-    rc = rc == 0 && from != NULL ? w->staging->move(disk, from, to, e) : rc;
-    if (rc == MILL_ENOENT) {
-        rc = disk_make_folder_safe(disk, folder, e);
-        rc = rc == 0 ? w->staging->move(disk, from, to, e) : rc;
-    }
-    rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
-    if (rc != 0 || !syncs_singly(disk, w->index)) {
-        return rc;
-    }
-    rc = disk_sync_folder(disk, folder, e);
-    if (rc != 0 && staged.exists) {
-        move_back(disk, from, to, &staged);
-    }
-    return rc == MILL_ENOENT ? 0 : rc;
 }
 
 /* Syncs the list and the new folders before any file moves, or a crash may repeat or lose a
  * file. */
 int staging_move(const struct staging *s, struct error *e)
 {
+    static const struct step partitions = {make_partition, save_partition, remove_partition};
+    static const struct step files = {move_file, save_file, move_back};
     int rc = sync_hidden(s, e);
-    rc = rc == 0 ? walk_list((struct walk){.staging = s, .visit = make_partition}, e) : rc;
-    rc = rc == 0 ? walk_list((struct walk){.staging = s, .visit = move_file}, e) : rc;
+    rc = rc == 0 ? walk_list(s, &partitions, e) : rc;
+    rc = rc == 0 ? walk_list(s, &files, e) : rc;
     return rc == 0 ? sync_hidden(s, e) : rc;
 }

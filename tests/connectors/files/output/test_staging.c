@@ -4,7 +4,7 @@
  */
 #include "output_world.h"
 
-static struct output_world *begin(bool is_remote)
+static struct output_world *begin(bool is_remote, const char *rows)
 {
     static struct setting settings[] = {
         {.name = "remote", .type = SETTING_FLAG},
@@ -24,7 +24,7 @@ static struct output_world *begin(bool is_remote)
     assert_int_equal(
         publisher_work(&w->publisher, PUBLISHER_FIRST_REMOTE_THREAD, false, &lane, &w->error),
         is_remote);
-    world_epoch(w, "a=2/b=1/\t1\na=1/b=1/\t2");
+    world_epoch(w, rows);
     world_epoch(w, "a=2/b=1/\t3");
     return w;
 }
@@ -34,7 +34,7 @@ static struct output_world *begin(bool is_remote)
 /* @param keep  as for world_crash; above 100: no crash. @return whether that operation came */
 static bool fail_at(bool is_remote, uint32_t operation, uint32_t keep)
 {
-    struct output_world *w = begin(is_remote);
+    struct output_world *w = begin(is_remote, "a=2/b=1/\t1\na=1/b=1/\t2");
     uint32_t before = fake_disk_operations(w->fake);
     fake_disk_fail(w->fake, operation, MILL_ENOSPC);
     bool is_fatal = world_publish(w) != 0 && strstr(w->error.message, "sync") != NULL;
@@ -68,8 +68,41 @@ static void each_file_appears_once_whatever_fails(void **state)
     }
 }
 
+#define PARTITIONS 300 /* more than are saved at a time */
+
+static void no_file_of_many_is_lost_after_a_failed_sync(void **state)
+{
+    (void)state;
+    OWNED_BUFFER rows = {.max = MIB};
+    for (int i = 0; i < PARTITIONS; i++) {
+        assert_int_equal(buffer_printf(&rows, "a=0/b=%d/\t%d\n", i, i), 0);
+    }
+    assert_int_equal(buffer_append_byte(&rows, 0), 0);
+    bool has_failed = true;
+    for (uint32_t sync = PARTITIONS; has_failed; sync += 131) {
+        struct output_world *w = begin(true, rows.data);
+        fake_disk_fail(w->fake, sync, MILL_ESYNC);
+        (void)world_publish(w);
+        has_failed = w->error.code != 0;
+        fake_disk_fail(w->fake, 0, 0);
+        world_crash(w, 100);
+        assert_int_equal(world_publish(w), 0);
+        world_crash(w, 0);
+        for (int i = 0; i < PARTITIONS; i++) {
+            OWNED char *path = text_format("out/a=0/b=%d/" NAME, i);
+            OWNED char *line = text_format("%d\n", i);
+            assert_string_equal(world_read(w, path), line);
+        }
+        assert_true(has_failed || sync > 4 * PARTITIONS);
+        output_world_end(&(void *){w});
+    }
+}
+
 TEST_SUITE()
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_file_appears_once_whatever_fails)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_file_appears_once_whatever_fails),
+        cmocka_unit_test(no_file_of_many_is_lost_after_a_failed_sync),
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
