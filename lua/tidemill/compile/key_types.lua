@@ -8,11 +8,15 @@
 --- The types of columns are known only while the job runs. They are the facts of the table's stage
 --- (engine/pipeline/flow/facts.h), whose node has `column_types`, a tidemill.ColumnTypes. The
 --- member ".NAME" has the type of a column, and "#" that of the key, or a list for its parts.
+---
+--- Rows may also have lost their types on the way from another job. Their node then has a
+--- `key_watcher`, which sees the keys wherever they meet others.
 local abi = require "tidemill.abi"
 local decimals = require "tidemill.values.decimals"
 local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
+local inputs_of = require "tidemill.api.inputs"
 local letter_case = require "tidemill.compile.key_types.letter_case"
 local lineage = require "tidemill.compile.lineage"
 local misspelt = require "tidemill.compile.key_types.misspelt"
@@ -36,6 +40,7 @@ local M = {}
 ---@field difference string between the editions: whether keys are converted
 ---@field is_decimal fun(name: string): boolean
 ---@field ignores_case fun(name: string): boolean, boolean and whether the type is a list
+---@field has_spellings fun(name: string): boolean whether equal values differ in more than case
 
 --- What a key, or a part of it, can be.
 ---@class tidemill.KeyType
@@ -52,6 +57,7 @@ local M = {}
 ---@field link_distinct function M.link_distinct, for the stage's own code
 ---@field rules tidemill.ColumnTypes?
 ---@field is_v2 boolean
+---@field watcher function? of a node before it, as for `made` of a loop's writer
 ---@field settings table? for the engine
 
 -- Planning
@@ -68,6 +74,19 @@ local function find_inputs(finder, node)
       if item.role == "key" then found[input] = finder:add(found[input], item.term) end
    end
    return found
+end
+
+--- The `key_watcher` before a stage whose keys come from several places.
+---@param finder table
+---@param node table
+---@return function?
+local function find_watcher(finder, node)
+   local watched, keys = inputs_of.find(node, "key_watcher")[1], {}
+   if not watched or stages.of(node).passes_keys or node.unwraps then return nil end
+   for _, item in ipairs(finder.traced:trace(node).items) do
+      if item.role == "key" then keys[#keys + 1] = item end
+   end
+   return keys[2] and watched.key_watcher
 end
 
 --- A table's key is unique by the table's own rules, so it needs no conversion unless it meets
@@ -152,7 +171,7 @@ local function plan_stage(plan, finder, node, is_v2)
    letter_case.add(plan.case_doubts, node, origins.columns_of(inputs, "operands"),
       letter_case.COMPUTED)
    plan_distinct(plan, finder, node, keys, read)
-   node.key_types = keys
+   node.key_types, keys.watcher = keys, not keys.inputs and find_watcher(finder, node) or nil
    if not is_v2 then return end
    keys.settings = { keys_by_value = true }
    if read[1] then
@@ -418,10 +437,11 @@ end
 ---@param node table?
 ---@return boolean
 function M.needs_values(node)
-   for _, origin in pairs(node and (node.key_types or {}).inputs or {}) do
+   local keys = node and node.key_types or {}
+   for _, origin in pairs(keys.inputs or {}) do
       if origin.is_open then return true end
    end
-   return M.converts(node)
+   return M.converts(node) or keys.watcher ~= nil
 end
 
 --- Write what a loop does with a key before it gives it to a stage.
@@ -429,9 +449,12 @@ end
 ---@param node table
 ---@param input integer from 1
 function M.write_conversion(w, node, input)
-   local inputs, place = (node.key_types or {}).inputs, node.by_value and "value" or "key"
-   if inputs and inputs[input] and w[place] then
+   local keys, place = node.key_types or {}, node.by_value and "value" or "key"
+   if not w[place] then return end
+   if keys.inputs and keys.inputs[input] then
       w[place] = write_call(w, node, input, w[place])
+   elseif keys.watcher then
+      w:add("%s(%s)", w:made("watch_keys" .. node.id, node, keys.watcher, "watch"), w[place])
    end
 end
 

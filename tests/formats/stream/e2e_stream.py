@@ -204,3 +204,29 @@ def test_the_loops_of_a_reader_are_compiled(place):
     cut.once("writer").exits(0)
     report = place.run("explain", "reader.lua").exits(0).out
     check(b"segment 2: compiled" in report, "the report is {}", report[-500:])
+
+
+UUID = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
+SPELLINGS = {
+    "uuid": (UUID, UUID.upper(), "UUIDs"), "dashes": (UUID, UUID.replace("-", ""), "UUIDs"),
+    "date": ("2024-05-01", "2024-05-01T00:00:00", "mix dates"),
+    "offset": ("2024-05-01T00:00:00.5", "2024-05-01T00:00:00.5+00:00", "mix dates"),
+    "mask": ("10.0.0.1", "10.0.0.1/32", "mask"), "blank": ("a", "a ", "blanks"),
+    "list": ([1, UUID], [1, "{%s}" % UUID], "UUIDs"),
+}
+
+
+@pytest.mark.gate("join-uuid")
+@pytest.mark.parametrize("name", SPELLINGS)
+@pytest.mark.parametrize("step", ["join(other)", "union(other):running():count()"], ids=["join", "union"])
+def test_keys_that_meet_in_other_spellings_are_warned_of(place, name, step):
+    left, right, warning = SPELLINGS[name]
+    cut = Linked(place, "events:map_to_pair(function(e) return mill.copy(e).a, e end):latest()",
+                 "local other = s:map_keys(function(_, e) return mill.copy(e).b end)\ns:" + step,
+                 "pairs changes")
+    cut.add({"a": left, "b": left})
+    cut.once("writer", "--keep-open").exits(0)
+    cut.once("reader", "--keep-open").exits(0).says_not("byte for byte")
+    cut.add({"a": left, "b": right})
+    cut.once("writer", "--keep-open").exits(0)
+    cut.once("reader", "--keep-open").exits(0).says(warning)

@@ -20,6 +20,8 @@ M.COMPUTED = "its key is computed from the column %s" .. KEY_ADVICE
 M.COUNTED = "it counts the distinct values of the column %s" .. KEY_ADVICE
 local PASSED_ON = "it passes on the column %s, whose case the table ignores, but the next job does "
    .. "not. Put mill.lower around it, or tostring if the case should matter"
+local PASSED_SPELLINGS = "it passes on the column %s, whose equal values have several spellings, "
+   .. "which are different keys in the next job. Make them one here, or put tostring around it"
 local COMPARED = "it compares the column %s byte for byte, but the table ignores its case. Write "
    .. "mill.lower(%s), with the other side in lower case too; or tostring if the case should matter"
 
@@ -167,13 +169,15 @@ local function warn(one, column, facts_of)
    local fact = origins.fact_of(column, facts_of)
    if type(fact) ~= "string" then return end
    local ignores_case, is_list = column.node.column_types.ignores_case(fact)
-   if not ignores_case then return end
+   local has_spellings = one.text == PASSED_ON and column.node.column_types.has_spellings(fact)
+   if not (ignores_case or has_spellings) then return end
    local label, name = ("%s: %s"):format(one.node.line, step_names.of(one.node)), column.name:sub(2)
    local shown, read = "that is the table's key", "key"
    if column.name ~= "#" then
       shown, read = ("%q"):format(name), (name:find(NAME) and "row.%s" or "row[%q]"):format(name)
    end
-   local text = one.text:format(shown, read .. (is_list and "[i]" or ""))
+   local format = has_spellings and PASSED_SPELLINGS or one.text
+   local text = format:format(shown, read .. (is_list and "[i]" or ""))
    doubts.say((one.text == COMPARED and label or column.node.line) .. text, label .. ": " .. text)
 end
 

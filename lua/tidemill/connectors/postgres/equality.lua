@@ -324,4 +324,11 @@ function M.ignores_case(name)
    return (has.citext or has.caseless) ~= nil, is_array
 end
 
+---@param name string
+---@return boolean
+function M.has_spellings(name)
+   local has = read_types { [name] = true }
+   return (has.interval or has.collated) ~= nil
+end
+
 return M

@@ -9,6 +9,7 @@ local options = require "tidemill.api.options"
 local places = require "tidemill.formats.stream.places"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
+local stream_keys = require "tidemill.formats.stream.keys"
 local stream_rows = require "tidemill.formats.stream.rows"
 local stream_values = require "tidemill.formats.stream.values"
 local views = require "tidemill.values.views"
@@ -189,6 +190,7 @@ function M.follow(source, given)
       kind = "read_stream", stream_holds = holds, holds_text = given.holds, computes = given.holds,
       keyed = holds.keyed or holds.has_ids, windowed = holds.windowed, window = holds.window,
       may_be_filled = holds.may_be_filled, decodes = source.node,
+      key_watcher = stream_keys.make,
       title = step_names.of(source.node) .. ' with format = "stream"',
       zone_problem = "the stream that brings the windows does not say their zone",
    }
