@@ -16,7 +16,7 @@
 
 /* name, option, warning if it is unused */
 #define OVERRIDES(X)                                                                               \
-    X(OVERRIDE_ACCEPT_LOSS, "--accept-loss", "the job has read no topic of that name")             \
+    X(OVERRIDE_ACCEPT_LOSS, "--accept-loss", "the job has read no such topic or stream")           \
     X(OVERRIDE_ADOPT, "--adopt", "it has no other owner")                                          \
     X(OVERRIDE_ASSUME_PUBLISHED, "--assume-published",                                             \
       "nothing that was written there is missing")                                                 \

@@ -167,14 +167,68 @@ def test_cluster_writes_a_stream_to_a_topic_and_not_to_a_folder(place):
     job.stop("b")
 
 
-def test_the_feeder_warns_of_a_column_whose_case_is_ignored(place):
-    db = Database("CREATE EXTENSION citext; CREATE TABLE t (id int PRIMARY KEY, mail citext);"
-                  "INSERT INTO t VALUES (1, 'A')")
+def test_a_topic_has_one_writer_also_when_it_moves_to_a_cluster_and_back(place):
+    job = Counting(place, broker.shared())
+    writes, reads = link_through(job.kafka, job.output)
+    counts = (f'job:kafka {{ brokers = brokers, topics = "{job.name}" }}'
+              f':key_by(tostring):running():count():named("counts"):{writes}')
+    script(place, "reader", "job:" + reads % 'holds = "pairs changes"'
+           + ':map_keys(function() return "all" end):running():sum():updates():values():to_stdout()')
+    script(place, "other", f'local brokers = "{job.kafka.address}"\n{counts}')
+    reader = place.start("run", "reader.lua")
+
+    def save(is_alone):
+        cluster_script(job, counts)
+        text = (place / "job.lua").read_text()
+        place.write("job.lua", re.sub(r"cluster = \{.*?\}", "", text) if is_alone else text)
+
+    def run(data, total):
+        job.start(data)
+        job.send().wait_until(lambda: reader.out().split()[-1:] == [total], "the sum")
+        for words in [], ["--adopt", f"kafka:{job.output}"]:
+            place.run("run", "--once", "other.lua", *words).exits(3).says("another job")
+
+    save(True)
+    run("single", b"200")
+    job.stop("single")
+    save(False)
+    place.run("cluster", "adopt", "--data", "single", "job.lua").exits(0)
+    run("a", b"400")
+    place.run("backup", "--data", "a", "saved", "--end-cluster").exits(0)
+    job.ended("a").exits(0)
+    save(True)
+    place.run("restore", "saved", "--data", "back").exits(0)
+    run("back", b"600")
+    job.stop("back")
+
+    rival = Counting(place, job.kafka)
+    cluster_script(rival, counts)
+    place.run("run", "job.lua", "--data", "rival").exits(3).says("another job")
+
+
+def test_a_cluster_keeps_others_off_its_topic_and_can_adopt_one_of_events(place):
+    job = Counting(place, broker.shared()).send()
+    copies = (f'job:kafka {{ brokers = "{job.kafka.address}", topics = "{job.name}" }}:'
+              + link_through(job.kafka, job.output)[0])
+    script(place, "other", copies)
+    cluster_script(job, copies)
+    place.run("run", "--once", "other.lua").exits(0)
+    place.run("run", "job.lua", "--data", "a").exits(3).says(f"--adopt kafka:{job.output}")
+    job.start("a", "--adopt", f"kafka:{job.output}")
+    job.wait_until(lambda: len(job.rows()) == 400, "the cluster has written")
+    job.stop("a").says_not("changes nothing")
+    place.run("run", "--once", "other.lua").exits(3).says("another job")
+
+
+@pytest.mark.parametrize("kind,warning", [("citext", "case"), ("interval", "equal values")])
+def test_the_feeder_warns_of_a_column_whose_values_have_several_spellings(place, kind, warning):
+    db = Database(f"CREATE EXTENSION citext; CREATE TABLE t (id int PRIMARY KEY, mail {kind});"
+                  "INSERT INTO t VALUES (1, '1 day')")
     for step, is_warned in ("", True), (":map_values(function(r) return mill.lower(r.mail) end)", False):
         script(place, "feeder", f"""job:postgres {{ url = "{db.url()}", slot = "{db.slot}" }}
             :table("t"){step}:to_files("mid", {{ format = "stream" }})""")
         said = place.run("run", "--once", "feeder.lua").exits(0).err
-        check(('"mail", whose case' in said) == is_warned, "the job said {}", said)
+        check((f'"mail", whose {warning}' in said) == is_warned, "the job said {}", said)
 
 
 BANK = """

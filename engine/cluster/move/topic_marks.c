@@ -4,12 +4,8 @@
 #include "pipeline/output/kafka/marker.h"
 #include "pipeline/output/remote_notes.h"
 
-typedef int (*marker_fn)(const struct mover *m, const struct marker *marker, struct error *e);
-
-static uint64_t id_of_cluster(const struct mover *m)
-{
-    return hash_bytes(m->share.prefix, strlen(m->share.prefix)) | 1;
-}
+typedef int (*marker_fn)(const struct mover *m, const struct graph_output *o,
+                         const struct marker *marker, struct error *e);
 
 static int each_marker(const struct mover *m, marker_fn fn, struct error *e)
 {
@@ -19,17 +15,19 @@ static int each_marker(const struct mover *m, marker_fn fn, struct error *e)
         const struct graph_output *o = &g->outputs[i];
         const char *topic = settings_text(&o->settings, "mark_topic");
         if (topic != NULL && settings_flag(&o->settings, "exactly_once")) {
-            OWNED char *id = text_format("tidemill-%s/%s", g->name, o->target);
+            OWNED char *id = marker_name(g->name, o);
             const struct marker marker = {
                 {o->label, &m->share.settings, id, .is_stopped = m->share.is_stopped}, topic};
-            rc = fn(m, &marker, e) == 0 ? 0 : error_prefix(e, "%s: ", o->label);
+            rc = fn(m, o, &marker, e) == 0 ? 0 : error_prefix(e, "%s: ", o->label);
         }
     }
     return rc;
 }
 
-static int check_one(const struct mover *m, const struct marker *marker, struct error *e)
+static int check_one(const struct mover *m, const struct graph_output *o,
+                     const struct marker *marker, struct error *e)
 {
+    (void)o;
     const struct data_folder *d = m->job.data;
     OWNED struct batch_ids *ids = memory_zero(1, sizeof *ids);
     struct mark found = {0};
@@ -54,9 +52,10 @@ int topic_marks_check(const struct mover *m, struct error *e)
     return each_marker(m, check_one, e);
 }
 
-static int take_one(const struct mover *m, const struct marker *marker, struct error *e)
+static int take_one(const struct mover *m, const struct graph_output *o,
+                    const struct marker *marker, struct error *e)
 {
-    const struct mark ours = {id_of_cluster(m), .rows = MARK_ALL_ROWS};
+    const struct mark ours = marker_of_cluster(&m->share, o);
     const struct slice name = {marker->topic, strlen(marker->topic)};
     struct kafka_producer *p = NULL;
     rd_kafka_topic_t *unused = NULL;
@@ -76,5 +75,5 @@ int topic_marks_take(const struct mover *m, struct error *e)
 
 int topic_marks_bequeath(const struct mover *m, const struct data_folder *heir, struct error *e)
 {
-    return remote_notes_add_former(&heir->disk, heir->path, id_of_cluster(m), e);
+    return remote_notes_add_former(&heir->disk, heir->path, share_id(&m->share), e);
 }

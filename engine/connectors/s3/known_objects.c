@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "connectors/files/source/file_chain.h"
 #include "connectors/s3/object_list.h"
 
 #define NS_PER_MS 1000000
@@ -315,6 +316,7 @@ int known_objects_list(struct known_objects *k, const struct file_list *list,
     for (uint32_t i = 0; i < r->count; i++) {
         compare_with_listing(w, &r->files[i]);
     }
+    file_chain_take_listing(w);
     bool leaves_old = w->new_files_only && !r->source.was_polled;
     int rc = file_registry_finish(r, true, e);
     for (uint32_t i = r->count; i > 0 && r->files[i - 1].serial >= first_new; i--) {

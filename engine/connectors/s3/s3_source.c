@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/min_max.h"
 #include "base/wait_clock.h"
+#include "connectors/files/source/file_chain.h"
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/last_line.h"
 #include "connectors/files/source/packed_file.h"
@@ -341,7 +342,8 @@ static int next_block(struct source *base, struct source_block *block, struct er
         } else if (range->file == NULL) {
             rc = open_range(s, range, e);
         } else {
-            rc = file_plan_cut(&s->plan, &s->limit, base->index, block, e);
+            rc = file_chain_check(&s->known.watch, &s->plan, e);
+            rc = rc != 0 ? rc : file_plan_cut(&s->plan, &s->limit, base->index, block, e);
         }
     }
     return rc;
@@ -485,6 +487,7 @@ static int open_source(struct source *base, const struct source_options *o, stru
     w->once = o->mode.is_bounded;
     w->new_files_only = settings_flag(&s->settings, "new_files_only");
     w->list.by_name = settings_flag(&s->settings, "by_name");
+    w->is_chain = settings_flag(&s->settings, "is_chain");
     set_options(s, o);
     int rc = file_registry_load(&w->registry, o->store_id, o->store, e);
     return rc == 0 ? downloader_open(o, !w->registry.source.was_polled, &s->downloader, e) : rc;
@@ -548,7 +551,9 @@ static char *name_partition(struct source *base, uint64_t partition)
 
 static int apply_override(struct source *base, const struct override *c)
 {
-    return known_objects_choose(&of(base)->known, c);
+    struct known_objects *k = &of(base)->known;
+    return c->kind == OVERRIDE_ACCEPT_LOSS ? file_chain_accept_loss(&k->watch, c)
+                                           : known_objects_choose(k, c);
 }
 
 /* --- the past --- */

@@ -29,6 +29,12 @@ struct share {
     uint32_t new_shards[LIMIT_STAGES_MAX];
 };
 
+/** Returns the cluster's id, which stands for that of a store in a topic's mark. */
+static inline uint64_t share_id(const struct share *share)
+{
+    return hash_bytes(share->prefix, strlen(share->prefix)) | 1;
+}
+
 static inline bool shards_have(uint32_t shards, uint32_t shard)
 {
     return (shards >> shard & 1) != 0;

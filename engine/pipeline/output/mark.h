@@ -42,6 +42,13 @@ char *mark_to_line(const struct mark *m);
 /** The reverse of mark_to_line: reads a text's first line. @return where the second line begins */
 size_t mark_from_line(const char *text, struct mark *m);
 
+/** Whether the target may have rows. A cluster's mark on a topic has no epoch, and says so by an
+ * id. */
+static inline bool mark_may_have_rows(const struct mark *m)
+{
+    return m->epoch > 0 || m->id != 0;
+}
+
 bool mark_equals(const struct mark *a, const struct mark *b);
 
 /** What a store knows of a target without asking it. */

@@ -21,7 +21,7 @@
 
 /* An override is used once. An output that is opened again, after a reload has failed, must not
  * take its target back from a store that has adopted it since. */
-static void take_override(struct remote *r, enum override_kind kind)
+void remote_take_override(struct remote *r, enum override_kind kind)
 {
     struct override *c = overrides_find_path(r->base.env->overrides, kind, r->base.graph->target);
     if (c != NULL && !c->is_taken) {
@@ -72,9 +72,9 @@ int remote_open(struct output *o, struct error *e)
     if (r->shared != NULL) {
         return 0;
     }
-    take_override(r, OVERRIDE_ADOPT);
-    take_override(r, OVERRIDE_ASSUME_PUBLISHED);
-    take_override(r, OVERRIDE_PUBLISH_AGAIN);
+    remote_take_override(r, OVERRIDE_ADOPT);
+    remote_take_override(r, OVERRIDE_ASSUME_PUBLISHED);
+    remote_take_override(r, OVERRIDE_PUBLISH_AGAIN);
     buffer_init(&r->settings, SETTINGS_BYTES_MAX);
     if (settings_encode(&o->graph->settings, &r->settings) != 0) {
         return error_set(e, MILL_ESCRIPT, "%s: its options are larger than %zu bytes",
@@ -206,24 +206,25 @@ static bool misleads_readers(const struct remote *r)
     bool goes_on = is_inherited(r) && r->base.env->epoch > 0;
     bool may_adopt = settings_flag(settings, "may_be_adopted");
     return settings_flag(settings, "has_readers") && verdict_of(r) == MARK_FOREIGN &&
-           r->mark.epoch > 0 && !goes_on && !(may_adopt && r->overrides[OVERRIDE_ADOPT]);
+           mark_may_have_rows(&r->mark) && !goes_on && !(may_adopt && r->overrides[OVERRIDE_ADOPT]);
 }
 
-static int refuse_readers(const struct remote *r, struct error *e)
+int remote_refuse_readers(const struct remote *r, struct error *e)
 {
     OWNED char *word = text_shell_word(r->base.graph->target);
     OWNED char *adopt = text_format(". If no record will come twice, go on with --adopt %s", word);
     return error_set(e, MILL_EREFUSED,
-                     "%s has the rows of another data directory, or from before --fresh, and its "
-                     "readers would count both. Restore that data directory; or write to a new "
-                     "folder or topic, and start the readers with --fresh%s",
+                     "%s has the rows of another job or data directory, or from before --fresh, "
+                     "and its readers would count both. Give each writer a folder or topic of its "
+                     "own; restore that data directory; or write to a new one, and start the "
+                     "readers with --fresh%s",
                      word, settings_flag(&r->base.graph->settings, "may_be_adopted") ? adopt : "");
 }
 
 static int check_mark(struct remote *r, struct error *e)
 {
     if (misleads_readers(r)) {
-        return refuse_readers(r, e);
+        return remote_refuse_readers(r, e);
     }
     enum mark_verdict verdict = verdict_of(r);
     struct mark_bounds ours = bounds_of(r);
@@ -534,6 +535,7 @@ static int send_rest(struct remote *r, const struct publication *p, struct error
         if (p->manifest == last) {
             return 0;
         }
+        r->published = r->has_marks ? max_u64(r->published, p->manifest->epoch) : r->published;
         p = p->next;
     }
     int rc = r->sync.is_full && !r->sync.is_sending ? look_for_rows(r, true, e) : 0;
@@ -574,8 +576,8 @@ int remote_publish_mark(struct remote *r, const struct manifest *m, struct error
 
 static int open_forwarded(struct output *o, struct error *e)
 {
-    take_override((struct remote *)o, OVERRIDE_ADOPT);
-    take_override((struct remote *)o, OVERRIDE_PUBLISH_AGAIN);
+    remote_take_override((struct remote *)o, OVERRIDE_ADOPT);
+    remote_take_override((struct remote *)o, OVERRIDE_PUBLISH_AGAIN);
     if (overrides_find_path(o->env->overrides, OVERRIDE_ASSUME_PUBLISHED, o->graph->target)) {
         return error_set(e, MILL_EINVAL,
                          "--assume-published: in a cluster, only the marks in %s tell which rows "

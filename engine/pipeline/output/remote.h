@@ -158,6 +158,10 @@ void remote_note_content(struct remote *r);
 
 /** Move the mark to a manifest whose rows the target has already. @return as remote_publish */
 int remote_publish_mark(struct remote *r, const struct manifest *m, struct error *e);
+/** Note in `overrides` whether the command line has this one for the target. */
+void remote_take_override(struct remote *r, enum override_kind kind);
+/** Say that a target with `has_readers` has another writer's mark. @return MILL_EREFUSED */
+int remote_refuse_readers(const struct remote *r, struct error *e);
 
 /** Returns the mark of a target that has the first `rows` rows of a manifest (or MARK_ALL_ROWS). */
 struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows);

@@ -91,7 +91,7 @@ local CHOICES = {
       .. "that it keeps its position or state." },
    { "--skip-file", "FILE", "Skip a file that shrank or is refused." },
    { "--accept-loss", "TOPIC", "Continue with the oldest message if a topic has lost unread "
-      .. "messages or was recreated." },
+      .. "messages or was recreated. Also takes the folder of a stream that lacks a file." },
 }
 
 local function add_repair_options(command)

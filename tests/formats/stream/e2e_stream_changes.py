@@ -6,7 +6,7 @@ import pytest
 
 import stepping
 from harness import check, check_equal
-from linked import T0, TIMED, Linked, last_rows, script
+from linked import FOLDER, T0, TIMED, Linked, last_rows, script
 from mistaken import Mistaken, table_of
 
 OPEN = 'events:key_by("id"):latest():filter(function(_, t) return t.open end):map_values("owner")'
@@ -43,6 +43,8 @@ def test_a_sync_gives_a_new_reader_the_rows_whose_files_are_gone(place):
     write(cut, ticket(2, is_open=False))
     for path in (place / "mid").glob("part-*"):
         path.unlink()
+    place.run("sync", "writer").exits(0)
+    cut.once("reader", "--keep-open").exits(0).says("`tidemill sync` on its writer")
     for _ in range(2):
         place.run("sync", "writer").exits(0)
         check_equal(counts(cut), {"ann": 1, "bob": 1}, "the counts")
@@ -93,6 +95,70 @@ def test_a_writer_that_starts_over_is_refused(place, words):
     cut.once("writer", *words).exits(3).says("its readers would count both")
     shutil.rmtree(place / "mid")
     cut.once("writer", *words).exits(0)
+
+
+def test_a_reader_refuses_a_writer_that_has_emptied_its_folder_and_started_over(place):
+    cut = Linked(place, "events", 's:map("id")', "records")
+    write(cut, ticket(1))
+    cut.once("reader").exits(0)
+    shutil.rmtree(place / "mid")
+    cut.add(ticket(2))
+    cut.once("writer", "--fresh").exits(0)
+    cut.once("reader").exits(3).says("has started over")
+    check_equal(cut.rows(), [1], "the rows")
+
+
+def parts(place):
+    return sorted((place / "mid").glob("part-*"))
+
+
+@pytest.mark.gate("plain")
+@pytest.mark.parametrize("options", ["", 'compress = "gzip"'], ids=["plain", "packed"])
+def test_a_file_that_was_deleted_unread_stops_the_reader(place, options):
+    link = (f'to_files("mid", {{ format = "stream", {options} }})', FOLDER[1])
+    cut = Linked(place, "events", 's:map("id")', "records", link=link)
+    for n in range(6):
+        write(cut, ticket(n))
+    parts(place)[4].unlink()
+    second = parts(place)[1]
+    second.rename(place / "away")
+    for _ in range(2):
+        cut.once("reader").exits(3).says(second.name.split("-0000.")[0] + ".*, which is missing")
+    check_equal(cut.rows(), [0], "the rows before the first gap")
+    shutil.copy(place / "away", second)
+    cut.once("reader").exits(3).says("--accept-loss mid")
+    check_equal(cut.rows(), [0, 1, 2, 3], "the rows before the second gap")
+    cut.once("reader", "--accept-loss", "mid").exits(0).says("which is missing")
+    for path in parts(place):
+        path.unlink()
+    write(cut, ticket(6))
+    cut.once("reader").exits(0).says_not("missing")
+    check_equal(cut.rows(), [0, 1, 2, 3, 5, 6], "the rows")
+
+
+def test_a_running_reader_takes_a_file_that_a_listing_has_missed_in_its_order(place):
+    cut = Linked(place, "events", 's:map("id")', "records")
+    for n in range(3):
+        write(cut, ticket(n))
+    second = parts(place)[1]
+    second.rename(place / "away")
+    reader = stepping.start(place, "reader.lua")
+    reader.advance()
+    (place / "away").rename(second)
+    reader.drain()
+    check_equal(cut.rows(), [0, 1, 2], "the rows")
+
+
+def test_a_file_that_was_deleted_half_read_stops_the_reader(place):
+    cut = Linked(place, "events", 's:map("id")', "records", reading="max_records_per_batch = 1")
+    write(cut, ticket(1), ticket(2))
+    write(cut, ticket(3))
+    reader = stepping.start(place, "reader.lua")
+    reader.advance()
+    reader.stop()
+    parts(place)[0].unlink()
+    place.run("run", "reader.lua").exits(3).says("which is missing")
+    check_equal(cut.rows(), [1], "the rows")
 
 
 def test_a_sync_is_no_update(place):

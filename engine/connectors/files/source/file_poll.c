@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "connectors/files/source/file_chain.h"
 #include "connectors/files/source/file_copies.h"
 #include "connectors/files/source/file_recognize.h"
 #include "connectors/files/source/last_line.h"
@@ -206,6 +207,7 @@ int file_poll_take(struct file_watch *w, const struct file_moment *when, struct 
     file_watch_check(w);
     file_recognize(w);
     refuse_shrunk(w);
+    file_chain_take_listing(w);
     bool is_read = r->source.was_polled || !w->new_files_only;
     int rc = file_registry_finish(r, is_read, e);
     if (rc == 0) {

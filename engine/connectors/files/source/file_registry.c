@@ -236,7 +236,7 @@ bool file_registry_is_unfamiliar(const struct file_registry *r, uint32_t i)
     return (is_new && (f->flags & FILE_NEVER) == 0) || f->copy_of != 0;
 }
 
-static void release(struct file_registry *r, uint32_t i)
+void file_registry_release(struct file_registry *r, uint32_t i)
 {
     struct known_file *f = file_registry_listed(r, i);
     if (f != NULL) {
@@ -251,7 +251,7 @@ void file_registry_move(struct file_registry *r, struct known_file *f, uint32_t 
     if (f->is_listed) {
         r->matches[f->listed_at] = MATCH_NEW;
     }
-    release(r, i);
+    file_registry_release(r, i);
     r->matches[i] = (uint32_t)(f - r->files);
     f->flags = (uint8_t)(f->flags & ~(FILE_RETIRED | FILE_MISSED));
     f->missed_ms = 0;

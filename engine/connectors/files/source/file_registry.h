@@ -116,6 +116,8 @@ void file_registry_retire(struct file_registry *r, struct known_file *f);
 struct known_file *file_registry_listed(const struct file_registry *r, uint32_t i);
 /** True if a listed file may be a known one with a new identity: nothing was read of it. */
 bool file_registry_is_unfamiliar(const struct file_registry *r, uint32_t i);
+/** Let a listed file count as new. A known file in its place is retired. */
+void file_registry_release(struct file_registry *r, uint32_t i);
 /** Give a known file the identity of a listed file. A file in its old place counts as new. */
 void file_registry_move(struct file_registry *r, struct known_file *f, uint32_t i);
 

@@ -23,6 +23,7 @@
 #include "base/text.h"
 #include "connectors/files/source/again/file_earlier.h"
 #include "connectors/files/source/again/file_past.h"
+#include "connectors/files/source/file_chain.h"
 #include "connectors/files/source/file_likeness.h"
 #include "connectors/files/source/file_plan.h"
 #include "connectors/files/source/file_poll.h"
@@ -59,6 +60,7 @@ struct file_source {
     bool is_by_name; /* the files' names are in order of time */
     bool has_read;   /* anything, since it was opened */
     struct line_numbers lines;
+    uint32_t held; /* serial + 1 of the last file that a gap in its chain has held back */
 
     bool may_turn_idle; /* event time gives up on its quiet files */
     bool must_list;     /* a file was not where the last listing had it */
@@ -375,6 +377,20 @@ static int cut_block(struct file_source *s, struct source_block *block, struct e
     return rc;
 }
 
+/* A listing can miss a file that comes meanwhile, so the folder is listed again before a gap stops
+ * the job. Thus the files before the gap are committed too. */
+static int hold_at_gap(struct file_source *s, const struct file_range *range, struct error *e)
+{
+    if (s->watch.once ? s->plan.sequence == 0 : s->held == range->serial + 1) {
+        return e->code;
+    }
+    error_clear(e);
+    s->held = range->serial + 1;
+    s->must_list = true;
+    file_plan_end(&s->plan, range->start);
+    return 0;
+}
+
 static int next_block(struct source *base, struct source_block *block, struct error *e)
 {
     struct file_source *s = of(base);
@@ -392,7 +408,8 @@ static int next_block(struct source *base, struct source_block *block, struct er
             return rc;
         }
         if (range->file != NULL) {
-            return cut_block(s, block, e);
+            return file_chain_check(&s->watch, &s->plan, e) == 0 ? cut_block(s, block, e)
+                                                                 : hold_at_gap(s, range, e);
         }
     }
 }
@@ -571,6 +588,7 @@ static void set_options(struct file_source *s, const struct source_options *o)
     s->may_turn_idle = o->idle_ms != 0 && o->idle_ms != WATERMARK_NEVER && !o->mode.is_bounded;
     s->watch.max_outage_ms = o->max_outage_ms;
     s->watch.ignores_folders = settings_flag(&o->graph->settings, "ignores_folders");
+    s->watch.is_chain = settings_flag(&o->graph->settings, "is_chain");
     s->watch.rejects = o->rejects;
     s->watch.operator_id = o->graph->operator_id;
     s->plan.graph = s->watch.graph = o->graph;
@@ -665,7 +683,8 @@ static char *name_partition(struct source *base, uint64_t partition)
 
 static int apply_override(struct source *base, const struct override *c)
 {
-    return c->kind == OVERRIDE_ACCEPT_LOSS ? MILL_ENOENT : file_choose(&of(base)->watch, c);
+    struct file_watch *w = &of(base)->watch;
+    return c->kind == OVERRIDE_ACCEPT_LOSS ? file_chain_accept_loss(w, c) : file_choose(w, c);
 }
 
 static void add_override_names(struct source *base, struct buffer *names)

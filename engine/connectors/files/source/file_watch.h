@@ -56,6 +56,10 @@ struct file_watch {
     struct own_files own;
     uint64_t refused_count;  /**< how often a file or a subfolder could not be read */
     uint64_t not_text_count; /**< how often a file was left out because it is no text */
+
+    bool is_chain;             /**< see file_chain.h */
+    bool accepts_loss;         /**< of files before those of the first listing... */
+    uint64_t accepted_serials; /**< ...which have serials below this */
 };
 
 void file_watch_init(struct file_watch *w, const char *folder, const char *pattern);

@@ -1,13 +1,19 @@
 #include "connectors/kafka/output/cluster_output.h"
 
 #include "base/backoff.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "connectors/kafka/output/row_sender.h"
+#include "pipeline/output/kafka/marker.h"
 #include "pipeline/output/kept_rows.h"
+
+/* Brokers forget an offset that is not written again, by default after a week. */
+#define HOLD_US (3600 * 1000000LL)
 
 struct cluster_output {
     struct remote remote; /* only for its name and its counts */
     struct row_sender sender;
+    int64_t held_until_us; /* of a topic that jobs read: when its mark is written again */
 };
 
 /* The state of sending one epoch's rows. */
@@ -70,6 +76,30 @@ static int send_epoch(struct cluster_output *c, uint64_t epoch, struct rows_read
     return rc;
 }
 
+/* A cluster needs no mark for its rows, but one keeps other writers off a topic that jobs read. */
+static int hold_topic(struct cluster_output *c, struct error *e)
+{
+    const struct output_env *env = c->remote.base.env;
+    const struct graph_output *g = c->remote.base.graph;
+    if (!settings_flag(&g->settings, "has_readers") || clock_elapsed_us() < c->held_until_us) {
+        return 0;
+    }
+    OWNED char *name = marker_name(env->job_name, g);
+    const struct marker marker = {
+        {g->label, &env->share->settings, name, .is_stopped = env->share->is_stopped},
+        settings_text(&g->settings, "mark_topic")};
+    struct mark ours = marker_of_cluster(env->share, g), found = {0};
+    int rc = marker_read(&marker, false, &found, e);
+    bool may_adopt = !mark_may_have_rows(&found) || settings_flag(&g->settings, "may_be_adopted");
+    bool adopts = may_adopt && c->remote.overrides[OVERRIDE_ADOPT] && c->held_until_us == 0;
+    if (rc == 0 && found.store_id != 0 && found.store_id != ours.store_id && !adopts) {
+        return remote_refuse_readers(&c->remote, e);
+    }
+    rc = rc == 0 ? marker_write(&marker, &ours, e) : rc;
+    c->held_until_us = rc == 0 ? clock_elapsed_us() + HOLD_US : c->held_until_us;
+    return rc;
+}
+
 static int send_rows(struct output *o, uint64_t epoch, struct rows_reader *rows,
                      struct kafka_producer *producer, struct error *e)
 {
@@ -83,12 +113,22 @@ static int send_rows(struct output *o, uint64_t epoch, struct rows_reader *rows,
     bool is_open = sender->producer != NULL;
     int rc = is_open ? 0 : row_sender_open(sender, settings, o->env->share->is_stopped, e);
     rc = rc == 0 ? row_sender_use(sender, settings, producer, e) : rc;
+    rc = rc == 0 ? hold_topic(c, e) : rc;
     rc = rc == 0 ? send_epoch(c, epoch, rows, e) : rc;
     if (rc != 0) {
         row_sender_leave(sender);
         error_prefix(e, "%s: ", o->graph->label);
     }
     return rc;
+}
+
+static int open_output(struct output *o, struct error *e)
+{
+    (void)e;
+    if (settings_flag(&o->graph->settings, "has_readers")) {
+        remote_take_override((struct remote *)o, OVERRIDE_ADOPT);
+    }
+    return 0;
 }
 
 static void close_output(struct output *o)
@@ -103,6 +143,7 @@ const struct output_ops output_to_kafka_in_cluster = {
     .name = "to_kafka",
     .size = sizeof(struct cluster_output),
     .framing = ROWS_FRAMED,
+    .open = open_output,
     .close = close_output,
     .send = send_rows,
     .needs_rows = true,

@@ -359,7 +359,7 @@ static int open_output(struct output *o, struct error *e)
 {
     struct kafka_output *k = (struct kafka_output *)o;
     int rc = remote_open(o, e);
-    k->id = text_format("tidemill-%s", k->remote.name);
+    k->id = marker_name(o->env->job_name, o->graph);
     k->remote.has_marks = settings_flag(&o->graph->settings, "exactly_once");
     const struct settings *s = &o->graph->settings;
     k->size = transaction_size_begin(

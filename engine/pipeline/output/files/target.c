@@ -41,11 +41,23 @@ char *target_hidden_path(const struct target *t, const char *name)
     return text_path(t->hidden, name);
 }
 
+void target_link(struct target *t, uint64_t after)
+{
+    snprintf(t->link, sizeof t->link, "after%" PRIu64 ".", after);
+}
+
+bool target_parse_link(const char *name, uint64_t *after)
+{
+    const char *link = strstr(name, ".after");
+    *after = link == NULL ? 0 : strtoull(link + strlen(".after"), NULL, 10);
+    return link != NULL;
+}
+
 void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, const char *extension,
                       char name[PART_NAME_MAX])
 {
-    snprintf(name, PART_NAME_MAX, "part-%s-%010" PRIu64 "-%04" PRIu32 ".%s", t->store8, epoch, seq,
-             extension);
+    snprintf(name, PART_NAME_MAX, "part-%s-%010" PRIu64 "-%04" PRIu32 ".%s%s", t->store8, epoch,
+             seq, t->link, extension);
 }
 
 bool target_parse_part(const char *name, char store8[STORE8_BYTES + 1], uint64_t *epoch)

@@ -10,6 +10,8 @@
 #pragma once
 
 #include "pipeline/client/kafka_producer.h"
+#include "pipeline/flow/graph.h"
+#include "pipeline/flow/share.h"
 #include "pipeline/output/mark.h"
 
 /** All borrowed. */
@@ -18,12 +20,20 @@ struct marker {
     const char *topic; /**< an offset needs an existing partition: this topic's first is used */
 };
 
+/** Returns the name of an output's group. A topic that jobs read has one for all writers, so that
+ *  a second one meets the mark of the first. @owns the caller */
+char *marker_name(const char *job_name, const struct graph_output *output);
+/** Returns the mark with which a cluster holds a topic. */
+struct mark marker_of_cluster(const struct share *share, const struct graph_output *output);
+
 /**
  * @param is_fenced wait for a transaction that is ending. Before a fence, a transaction that a
  *                  crash left open would make the call wait until it times out
  * @return as kafka_wait_end
  */
 int marker_read(const struct marker *m, bool is_fenced, struct mark *found, struct error *e);
+/** Write the mark outside a transaction. This fences nobody. @return as kafka_wait_end */
+int marker_write(const struct marker *m, const struct mark *mark, struct error *e);
 /** Commit the producer's transaction, and the mark with it. */
 enum kafka_outcome marker_commit(const struct marker *m, struct kafka_producer *producer,
                                  const struct mark *mark, struct error *e);

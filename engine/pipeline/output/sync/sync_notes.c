@@ -221,6 +221,12 @@ char *sync_notes_trouble(const struct sync_notes *n)
                            "`tidemill sync %s %s`",
                            target, job, word);
     }
+    if (settings_flag(&n->output->graph->settings, "has_readers")) {
+        return text_format("%s has all rows of the job, but its readers may also keep rows from "
+                           "after a backup. To be sure, write to a new folder or topic, and start "
+                           "them with --fresh. `tidemill sync %s %s` ends this warning",
+                           target, job, word);
+    }
     return text_format("%s has all rows of the job, but cannot be read back, so it may also have "
                        "keys from after the backup or from another data directory. Delete those "
                        "yourself%s; then run `tidemill sync %s %s`",

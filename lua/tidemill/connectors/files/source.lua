@@ -120,6 +120,7 @@ local function files(dir, checked, name_pattern)
          recursive = checked.recursive or nil, ignores_folders = checked.recursive == false or nil,
       },
    }
+   node.settings.is_chain = checked.sent_as == "stream" or nil
    node.settings.chooses_start = checked.new_files_only or nil
    positions.follow(node.settings, "text_file_stream:", "file_stream:")
    return node

@@ -1,0 +1,22 @@
+/*
+ * The files of another job's stream are a *chain*: each name says which file comes before it
+ * (pipeline/output/files/target.h). A file is begun only after that one, so a file that was deleted
+ * unread is noticed. The known files have all that this needs, so nothing more is stored.
+ *
+ * Files with other names are not checked. Owner: one source.
+ */
+#pragma once
+
+#include "connectors/files/source/file_plan.h"
+#include "connectors/files/source/file_watch.h"
+
+/** Before a block of the plan's current range is cut: check that its file may be begun.
+ *  @return 0, or MILL_EREFUSED */
+int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e);
+
+/** --accept-loss, before the first listing. @return as source_apply_override */
+int file_chain_accept_loss(struct file_watch *w, const struct override *c);
+
+/** Between a listing's match and its finish: let unread files go behind a new one whose name is
+ *  before theirs. That one was put back, or came while the folder was listed. */
+void file_chain_take_listing(struct file_watch *w);
