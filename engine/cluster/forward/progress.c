@@ -53,7 +53,8 @@ static int64_t oldest_of(const struct progress *p)
 
 static struct mark mark_of(const struct progress *p)
 {
-    return (struct mark){p->remote->base.env->store_id, (uint64_t)oldest_of(p), MARK_ALL_ROWS, 0};
+    return (struct mark){p->remote->base.env->store_id, (uint64_t)oldest_of(p), MARK_ALL_ROWS,
+                         .id = 0};
 }
 
 struct row_load progress_left(const struct progress *p)

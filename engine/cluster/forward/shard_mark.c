@@ -12,7 +12,7 @@ uint64_t shard_mark_id(int64_t span, uint32_t checksum)
 
 struct mark shard_mark_at(uint64_t writer, struct offset_range range)
 {
-    return (struct mark){writer, (uint64_t)range.start, MARK_ALL_ROWS, 0};
+    return (struct mark){writer, (uint64_t)range.start, MARK_ALL_ROWS, .id = 0};
 }
 
 int64_t shard_mark_first(const struct mark *m)

@@ -16,8 +16,7 @@ static int each_marker(const struct mover *m, marker_fn fn, struct error *e)
         const char *topic = settings_text(&o->settings, "mark_topic");
         if (topic != NULL && settings_flag(&o->settings, "exactly_once")) {
             OWNED char *id = marker_name(g->name, o);
-            const struct marker marker = {
-                {o->label, &m->share.settings, id, .is_stopped = m->share.is_stopped}, topic};
+            const struct marker marker = marker_in_cluster(&m->share, o, id);
             rc = fn(m, o, &marker, e) == 0 ? 0 : error_prefix(e, "%s: ", o->label);
         }
     }
@@ -55,17 +54,7 @@ int topic_marks_check(const struct mover *m, struct error *e)
 static int take_one(const struct mover *m, const struct graph_output *o,
                     const struct marker *marker, struct error *e)
 {
-    const struct mark ours = marker_of_cluster(&m->share, o);
-    const struct slice name = {marker->topic, strlen(marker->topic)};
-    struct kafka_producer *p = NULL;
-    rd_kafka_topic_t *unused = NULL;
-    int rc = kafka_producer_open(&p, &marker->client, e);
-    rc = rc == 0 ? kafka_producer_topic(p, name, &unused, e) : rc;
-    rc = rc == 0 ? kafka_producer_fence(p, e) : rc;
-    rc = rc == 0 ? kafka_producer_begin(p, e) : rc;
-    rc = rc != 0 || marker_commit(marker, p, &ours, e) == KAFKA_DONE ? rc : e->code;
-    kafka_producer_close(p);
-    return rc;
+    return marker_take(marker, &m->share, o, e);
 }
 
 int topic_marks_take(const struct mover *m, struct error *e)

@@ -11,7 +11,7 @@ _Static_assert(MARK_GOOD == 0 && MARK_UNUSED == 1, "marks.lua has these numbers"
 
 void mill_kit_mark(uint32_t epoch, uint32_t rows, uint32_t total, char *text, size_t size)
 {
-    struct mark m = {KIT_STORE_ID, epoch, rows < total ? rows : MARK_ALL_ROWS, 0};
+    struct mark m = {KIT_STORE_ID, epoch, rows < total ? rows : MARK_ALL_ROWS, .id = 0};
     OWNED char *line = mark_to_line(&m);
     (void)snprintf(text, size, "%s", line);
 }

@@ -269,7 +269,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     s.is_resumed = mark_equals(&r->mark, &s.begun);
     note_begun(s.folder, &s.begun, 0);
     s.names = target_of(s.disk, r->base.graph->target, p->env->store_id);
-    remote_roll_link(r, &s.names);
+    s.names.link = s.begun.link;
     int rc = spool_convert(p, &s.sink, e);
     target_deinit(&s.names);
     memory_free(s.key);

@@ -378,6 +378,11 @@ static bool leave_out(struct source *base, const struct source_block *block, str
 
 /* --- the end of an epoch --- */
 
+static int prepare(struct source *base, struct error *e)
+{
+    return file_chain_check_unpacked(&of(base)->known.watch, &of(base)->plan, e);
+}
+
 static int commit_into(struct source *base, struct store_batch *batch, struct error *e)
 {
     (void)e;
@@ -596,6 +601,7 @@ static const struct source_epoch_ops epoch_ops = {
     .is_waiting = is_waiting,
     .set_clock = set_clock,
     .leave_out = leave_out,
+    .prepare = prepare,
     .wants_commit = wants_commit,
     .mark = mark,
     .progress = progress,

@@ -38,11 +38,22 @@ static uint32_t spell(enum key_kind kind, uint32_t number)
     return (uint32_t)kind * SPELLINGS_OF_KIND + number;
 }
 
-/* A date, a local time, or a time with an offset. */
+/* A date has the spelling 0. That of a time is made of its offset and its separator. */
 static uint32_t spell_time(const char *text, size_t size)
 {
-    bool has_offset = text[size - 1] == 'Z' || text[size - 6] == '+' || text[size - 6] == '-';
-    return spell(KEY_IS_TIME, size == KEY_DATE_BYTES ? 0 : 1U + has_offset);
+    if (size == KEY_DATE_BYTES) {
+        return spell(KEY_IS_TIME, 0);
+    }
+    struct slice zone = {text + KEY_SECOND_BYTES, size - KEY_SECOND_BYTES};
+    while (zone.size > 0 && (*zone.data == '.' || isdigit((unsigned char)*zone.data))) {
+        zone = (struct slice){zone.data + 1, zone.size - 1};
+    }
+    static const char *const zones[] = {"", "Z", "+00", "+00:00"};
+    uint32_t number = 0;
+    while (number < sizeof zones / sizeof *zones && !slice_is(zone, zones[number])) {
+        number++;
+    }
+    return spell(KEY_IS_TIME, 1 + number + 8U * (text[KEY_DATE_BYTES] == 'T'));
 }
 
 /* Only the mask of a single address may be left out. */
@@ -54,7 +65,8 @@ static uint32_t spell_address(struct slice key)
     struct key_letters n = count_key_letters(address);
     bool is_address = n.digits + n.dots + n.colons == address.size && (n.dots == 3 || n.colons > 1);
     bool is_single = slash == NULL || slice_is(mask, n.colons > 0 ? "/128" : "/32");
-    return is_address && is_single ? spell(KEY_IS_ADDRESS, slash != NULL) : 0;
+    return is_address && is_single ? spell(KEY_IS_ADDRESS, (slash != NULL) + 2U * (n.capitals > 0))
+                                   : 0;
 }
 
 uint32_t mill_stream_spelling(const char *text, size_t size)

@@ -32,7 +32,7 @@ struct mark mark_from_text(struct slice text, uint64_t epoch)
         return (struct mark){0};
     }
     char *at = NULL;
-    struct mark m = {strtoull(ended, &at, 16), epoch, MARK_ALL_ROWS, 0};
+    struct mark m = {strtoull(ended, &at, 16), epoch, .rows = MARK_ALL_ROWS};
     if (at[0] == '-' && is_id(at + 1)) {
         m.id = strtoull(at + 1, &at, 16);
     }
@@ -45,7 +45,8 @@ struct mark mark_from_text(struct slice text, uint64_t epoch)
 char *mark_to_line(const struct mark *m)
 {
     OWNED char *text = mark_to_text(m);
-    return text_format("%" PRIu64 " %s", m->epoch, text);
+    OWNED char *link = text_format(" %" PRIu64 " %" PRIu64, m->link.number, m->link.after);
+    return text_format("%" PRIu64 " %s%s", m->epoch, text, m->link.number > 0 ? link : "");
 }
 
 size_t mark_from_line(const char *text, struct mark *m)
@@ -54,7 +55,13 @@ size_t mark_from_line(const char *text, struct mark *m)
     uint64_t epoch = strtoull(text, &rest, 10);
     rest += strspn(rest, " ");
     size_t size = strcspn(rest, "\n");
-    *m = mark_from_text((struct slice){rest, size}, epoch);
+    size_t word = strcspn(rest, " \n");
+    *m = mark_from_text((struct slice){rest, word}, epoch);
+    if (word < size && m->store_id != 0) {
+        char *after = NULL;
+        m->link.number = strtoull(rest + word, &after, 10);
+        m->link.after = *after == ' ' ? strtoull(after, NULL, 10) : 0;
+    }
     return (size_t)(rest - text) + size + (rest[size] == '\n');
 }
 

@@ -19,11 +19,21 @@
 
 struct batch_ids;
 
+/**
+ * Of a folder that jobs read: the numbers in the names of its newest file, and of the one before.
+ * A number is its file's epoch, unless the store is an older copy: numbers never go back.
+ */
+struct mark_link {
+    uint64_t number; /**< 0: there is no file, or no job reads it */
+    uint64_t after;
+};
+
 struct mark {
     uint64_t store_id; /**< 0: the target has no mark */
     uint64_t epoch;    /**< the newest epoch with rows in the target; 0: no rows yet */
     uint64_t rows;     /**< how many rows of that epoch the target has, or MARK_ALL_ROWS */
     uint64_t id;       /**< of that epoch; 0: it is from a release without ids */
+    struct mark_link link;
 };
 
 /**
@@ -37,7 +47,8 @@ char *mark_to_text(const struct mark *m);
  * as no mark. */
 struct mark mark_from_text(struct slice text, uint64_t epoch);
 
-/** "EPOCH TEXT", for targets that keep the mark in a file. @owns the caller */
+/** "EPOCH TEXT", and " NUMBER AFTER" with a link: for targets that keep the mark in a file. @owns
+ * the caller */
 char *mark_to_line(const struct mark *m);
 /** The reverse of mark_to_line: reads a text's first line. @return where the second line begins */
 size_t mark_from_line(const char *text, struct mark *m);

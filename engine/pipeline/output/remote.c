@@ -155,10 +155,23 @@ void remote_commit_into(struct remote *r, struct store_batch *batch)
 
 /* --- the mark --- */
 
+static bool links_files(const struct remote *r)
+{
+    return settings_flag(&r->base.graph->settings, "is_chain");
+}
+
+/* An epoch that was begun keeps its link. */
+static struct mark_link link_of(const struct remote *r, const struct manifest *m)
+{
+    struct mark_link last = r->mark.link;
+    bool is_new = links_files(r) && r->mark.epoch != m->epoch;
+    return is_new ? (struct mark_link){max_u64(m->epoch, last.number + 1), last.number} : last;
+}
+
 struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows)
 {
     return (struct mark){r->base.env->store_id, m->epoch,
-                         rows < m->row_count ? rows : MARK_ALL_ROWS, m->id};
+                         rows < m->row_count ? rows : MARK_ALL_ROWS, m->id, link_of(r, m)};
 }
 
 int remote_mark_changed(const struct remote *r, struct error *e)
@@ -198,15 +211,21 @@ static bool is_inherited(const struct remote *r)
            remote_notes_is_former(env->disk, env->data_folder, r->mark.store_id);
 }
 
+bool remote_may_adopt(const struct remote *r)
+{
+    return !mark_may_have_rows(&r->mark) ||
+           settings_flag(&r->base.graph->settings, "may_be_adopted");
+}
+
 /* Other jobs have made state of what a target with `has_readers` got. A store that begins anew
  * would give them the same again. One that a cluster has left goes on where that stopped. */
 static bool misleads_readers(const struct remote *r)
 {
     const struct settings *settings = &r->base.graph->settings;
     bool goes_on = is_inherited(r) && r->base.env->epoch > 0;
-    bool may_adopt = settings_flag(settings, "may_be_adopted");
     return settings_flag(settings, "has_readers") && verdict_of(r) == MARK_FOREIGN &&
-           mark_may_have_rows(&r->mark) && !goes_on && !(may_adopt && r->overrides[OVERRIDE_ADOPT]);
+           mark_may_have_rows(&r->mark) && !goes_on &&
+           !(remote_may_adopt(r) && r->overrides[OVERRIDE_ADOPT]);
 }
 
 int remote_refuse_readers(const struct remote *r, struct error *e)
@@ -218,7 +237,7 @@ int remote_refuse_readers(const struct remote *r, struct error *e)
                      "and its readers would count both. Give each writer a folder or topic of its "
                      "own; restore that data directory; or write to a new one, and start the "
                      "readers with --fresh%s",
-                     word, settings_flag(&r->base.graph->settings, "may_be_adopted") ? adopt : "");
+                     word, remote_may_adopt(r) ? adopt : "");
 }
 
 static int check_mark(struct remote *r, struct error *e)
@@ -260,6 +279,13 @@ static void report_replacement(const struct remote *r, enum override_kind overri
                  "right only if the job still has all input since its backup",
                  g->label);
     }
+    if (override == OVERRIDE_PUBLISH_AGAIN && r->mark.epoch > epoch && !row_view_replaces_rows(g) &&
+        settings_flag(&g->settings, "has_readers")) {
+        doubts_note(g->target,
+                    "%s: the jobs that read %s count the rows from after the backup twice. If that "
+                    "matters, write to a new folder or topic, and restore those jobs too",
+                    g->label, g->target);
+    }
     if (r->sync.output != NULL) { /* a sync follows, or a trouble that asks for one */
         return;
     }
@@ -288,7 +314,9 @@ static struct mark mark_up_to(const struct remote *r, uint64_t epoch)
     const struct output_env *env = r->base.env;
     uint64_t id = batch_ids_of(env->ids, epoch);
     bool lacks_id = id == 0 && env->ids != NULL && epoch > r->without_id;
-    return (struct mark){env->store_id, lacks_id ? r->without_id : epoch, MARK_ALL_ROWS, id};
+    uint64_t number = links_files(r) ? max_u64(r->mark.link.number, epoch) : 0;
+    return (struct mark){
+        env->store_id, lacks_id ? r->without_id : epoch, MARK_ALL_ROWS, id, {number, 0}};
 }
 
 int remote_note_used(const struct remote *r, bool has_rows, struct error *e)
@@ -535,7 +563,6 @@ static int send_rest(struct remote *r, const struct publication *p, struct error
         if (p->manifest == last) {
             return 0;
         }
-        r->published = r->has_marks ? max_u64(r->published, p->manifest->epoch) : r->published;
         p = p->next;
     }
     int rc = r->sync.is_full && !r->sync.is_sending ? look_for_rows(r, true, e) : 0;

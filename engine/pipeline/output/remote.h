@@ -160,6 +160,8 @@ void remote_note_content(struct remote *r);
 int remote_publish_mark(struct remote *r, const struct manifest *m, struct error *e);
 /** Note in `overrides` whether the command line has this one for the target. */
 void remote_take_override(struct remote *r, enum override_kind kind);
+/** Whether --adopt can do no harm to the readers of a target that has another writer's mark. */
+bool remote_may_adopt(const struct remote *r);
 /** Say that a target with `has_readers` has another writer's mark. @return MILL_EREFUSED */
 int remote_refuse_readers(const struct remote *r, struct error *e);
 

@@ -23,7 +23,7 @@ def test_a_reader_notices_an_object_that_was_deleted_unread(place):
     second = bucket.get(keys[1])
     for key in keys[0], keys[1], keys[3]:
         bucket.delete(key)
-    once("reader").exits(3).says("which is missing")
+    once("reader").exits(3).says("that are missing")
     bucket.put(keys[1], second)
-    once("reader", "--accept-loss", url).exits(0).says("which is missing")
+    once("reader", "--accept-loss", url).exits(0).says("that are missing")
     check_equal(cut.rows(), [0, 1, 2, 4], "the rows")

@@ -209,9 +209,9 @@ def test_the_loops_of_a_reader_are_compiled(place):
 UUID = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
 SPELLINGS = {
     "uuid": (UUID, UUID.upper(), "UUIDs"), "dashes": (UUID, UUID.replace("-", ""), "UUIDs"),
-    "date": ("2024-05-01", "2024-05-01T00:00:00", "mix dates"),
-    "offset": ("2024-05-01T00:00:00.5", "2024-05-01T00:00:00.5+00:00", "mix dates"),
-    "mask": ("10.0.0.1", "10.0.0.1/32", "mask"), "blank": ("a", "a ", "blanks"),
+    "date": ("2024-05-01", "2024-05-01T00:00:00", "dates and times"),
+    "offset": ("2024-05-01T00:00:00.5", "2024-05-01T00:00:00.5+00:00", "dates and times"),
+    "mask": ("10.0.0.1", "10.0.0.1/32", "addresses"), "blank": ("a", "a ", "blanks"),
     "list": ([1, UUID], [1, "{%s}" % UUID], "UUIDs"),
 }
 

@@ -44,7 +44,7 @@ def test_a_sync_gives_a_new_reader_the_rows_whose_files_are_gone(place):
     for path in (place / "mid").glob("part-*"):
         path.unlink()
     place.run("sync", "writer").exits(0)
-    cut.once("reader", "--keep-open").exits(0).says("`tidemill sync` on its writer")
+    cut.once("reader", "--keep-open").exits(0).says("`tidemill sync` on the writer")
     for _ in range(2):
         place.run("sync", "writer").exits(0)
         check_equal(counts(cut), {"ann": 1, "bob": 1}, "the counts")
@@ -86,6 +86,7 @@ def test_a_writer_from_a_backup_repeats_no_event_unasked(place):
     cut.once("writer", "--keep-open").exits(3).says("--publish-again")
     cut.once("reader").exits(0)
     check_equal(cut.rows(), [1, 2], "the rows")
+    cut.once("writer", "--publish-again", "mid").exits(0).says("after the backup twice")
 
 
 @pytest.mark.parametrize("words", [["--fresh"], ["--data", "new"], ["--data", "new", "--adopt", "mid"]])
@@ -123,17 +124,81 @@ def test_a_file_that_was_deleted_unread_stops_the_reader(place, options):
     second = parts(place)[1]
     second.rename(place / "away")
     for _ in range(2):
-        cut.once("reader").exits(3).says(second.name.split("-0000.")[0] + ".*, which is missing")
+        cut.once("reader").exits(3).says("from 2 to 2")
     check_equal(cut.rows(), [0], "the rows before the first gap")
     shutil.copy(place / "away", second)
     cut.once("reader").exits(3).says("--accept-loss mid")
     check_equal(cut.rows(), [0, 1, 2, 3], "the rows before the second gap")
-    cut.once("reader", "--accept-loss", "mid").exits(0).says("which is missing")
+    cut.once("reader", "--accept-loss", "mid").exits(0).says("that are missing")
     for path in parts(place):
         path.unlink()
     write(cut, ticket(6))
     cut.once("reader").exits(0).says_not("missing")
     check_equal(cut.rows(), [0, 1, 2, 3, 5, 6], "the rows")
+
+
+def test_a_file_that_comes_back_too_late_is_refused(place):
+    cut = Linked(place, "events", 's:map("id")', "records")
+    for n in range(3):
+        write(cut, ticket(n))
+    second = parts(place)[1]
+    second.rename(place / "away")
+    cut.once("reader", "--accept-loss", "mid").exits(0)
+    (place / "away").rename(second)
+    cut.once("reader").exits(3).says("after a later file")
+    second.unlink()
+    write(cut, ticket(3))
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [0, 2, 3], "the rows")
+
+
+@pytest.mark.parametrize("options,size", [("", 0), ('compress = "gzip"', 30)])
+def test_a_damaged_file_stops_the_reader(place, options, size):
+    link = (f'to_files("mid", {{ format = "stream", {options} }})', FOLDER[1])
+    cut = Linked(place, "events", 's:map("id")', "records", link=link)
+    for n in range(3):
+        write(cut, ticket(n))
+    second = parts(place)[1]
+    whole = second.read_bytes()
+    second.write_bytes(whole[:size])
+    cut.once("reader").exits(3)
+    second.write_bytes(whole)
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [0, 1, 2], "the rows")
+
+
+@pytest.mark.gate
+def test_the_files_of_a_writer_from_a_backup_follow_all_earlier_ones(place):
+    cut = Linked(place, OPEN, COUNTS, "pairs changes")
+    write(cut, ticket(1))
+    place.run("backup", "-q", "writer", "saved").exits(0)
+    for n in range(6):
+        write(cut, ticket(1, f"old{n}"))
+    for path in sorted((place / "in").iterdir())[1:]:
+        path.unlink()
+    shutil.rmtree(place / ".tidemill")
+    place.run("restore", "saved", "--data", ".tidemill/writer", "--publish-again").exits(0)
+    write(cut, ticket(1, "new"))
+    check_equal(counts(cut), {"new": 1}, "the counts of a reader that was behind")
+    write(cut, ticket(2))
+    parts(place)[-1].unlink()
+    write(cut, ticket(3))
+    cut.once("reader").exits(3).says("that are missing")
+
+
+def test_a_run_with_once_beside_the_writer_sees_no_gap(place):
+    cut = Linked(place, "events", "s", "records")
+    script(place, "writer", f'{cut.events[:-5]} max_records_per_batch = 1 }})\nevents:{FOLDER[0]}',
+           'batch = "10ms"')
+    for n in range(20000):  # a listing takes longer than a batch
+        (place / f"mid/pad{n}").touch()
+    cut.add(*[ticket(n) for n in range(20000)])
+    writer = place.start("run", "writer.lua")
+    for _ in range(8):
+        cut.once("reader").exits(0)
+    writer.kill()
+    check_equal([row["id"] for row in cut.rows()], [*range(len(cut.rows()))], "the rows")
+    check(cut.rows(), "there are no rows")
 
 
 def test_a_running_reader_takes_a_file_that_a_listing_has_missed_in_its_order(place):
@@ -157,7 +222,7 @@ def test_a_file_that_was_deleted_half_read_stops_the_reader(place):
     reader.advance()
     reader.stop()
     parts(place)[0].unlink()
-    place.run("run", "reader.lua").exits(3).says("which is missing")
+    place.run("run", "reader.lua").exits(3).says("that are missing")
     check_equal(cut.rows(), [1], "the rows")
 
 

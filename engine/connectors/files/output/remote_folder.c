@@ -154,7 +154,8 @@ static int give_name(const struct remote_folder *f, const struct mark *mark, con
 {
     char name[PART_NAME_MAX];
     OWNED_TARGET t = target_of(f->disk, f->folder, mark->store_id);
-    target_part_name(&t, mark->epoch, 0, strchr(strrchr(path, '/'), '.') + 1, name);
+    t.link = mark->link;
+    target_part_name(&t, mark->epoch, 0, strrchr(path, '.') + 1, name);
     OWNED char *part = text_path(f->folder, name);
     OWNED char *taken = NULL;
     int rc = take_free_name(f->disk, path, part, &taken, e);
@@ -259,8 +260,7 @@ static int send_plain(struct remote_folder *f, const struct publication *p, cons
 {
     OWNED char *name = mark_to_line(mark);
     OWNED char *format = memory_copy(p->manifest->part.data, p->manifest->part.size);
-    OWNED char *path =
-        text_format("%s/%s.%s%s", f->hidden, name, f->names.link, part_extension(format));
+    OWNED char *path = text_format("%s/%s.%s", f->hidden, name, part_extension(format));
     struct copy copy = {.disk = f->disk, .file = {.fd = -1}};
     int rc = copy_rows(&copy, p, path, e);
     old_parts_count(&f->old_parts, copy.size);
@@ -273,6 +273,7 @@ static int send_spool(struct remote_folder *f, const struct publication *p, cons
 {
     OWNED char *prefix = staging_prefix(f, mark);
     struct staging s = {&f->names, prefix, NULL, &f->old_parts};
+    f->names.link = mark->link;
     int rc = staging_write(&s, p, mark->epoch, e);
     rc = rc == 0 ? commit_rows(f, mark, e) : rc;
     rc = rc == 0 ? move_staged(f, mark, e) : rc;
@@ -379,7 +380,6 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     struct mark mark = remote_mark_after(r, remote_last_manifest(r, p), MARK_ALL_ROWS);
     uint64_t before = f->old_parts.files;
     struct folder_lock *lock = NULL;
-    remote_roll_link(r, &f->names);
     int rc = take_lock(f, &lock, e);
     rc = rc == 0 ? check_mark(f, e) : rc;
     if (rc == 0) {

@@ -71,7 +71,8 @@ static int visit_stores(const struct target *t, struct mark *found, struct error
             struct folder_mark mark;
             rc = folder_mark_read(&(struct target){.disk = t->disk, .hidden = hidden.path}, &mark,
                                   e);
-            *found = (struct mark){strtoull(text, NULL, 16), mark.epoch, MARK_ALL_ROWS, mark.id};
+            *found =
+                (struct mark){strtoull(text, NULL, 16), mark.epoch, MARK_ALL_ROWS, .id = mark.id};
         }
         rc = rc == MILL_ENOENT ? 0 : rc;
     }

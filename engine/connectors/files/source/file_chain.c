@@ -3,88 +3,124 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "pipeline/data/doubts.h"
 #include "pipeline/output/files/target.h"
 
-enum joint { JOINT_WHOLE, JOINT_FIRST, JOINT_GAP, JOINT_OTHER_WRITER };
-
 struct link {
     char store8[STORE8_BYTES + 1];
-    uint64_t epoch;
+    uint64_t number;
     uint64_t after;
+};
+
+/* The newest file that was begun before another. */
+struct predecessor {
+    struct link link; /* its number is 0 if there is no such file */
+    bool is_through;
 };
 
 static bool read_link(const char *name, struct link *l)
 {
-    return target_parse_part(name, l->store8, &l->epoch) && target_parse_link(name, &l->after);
+    return target_parse_part(name, l->store8, &l->number) && target_parse_link(name, &l->after);
 }
 
-/* A file that is left out on purpose counts as read. */
+/* A file that is left out on purpose counts as read. One whose inode a later file has got may be
+ * retired. No part is empty. */
 static bool is_through(const struct file_plan *plan, const struct known_file *f)
 {
     const struct file_range *range = file_plan_find(plan, f->serial);
-    return known_file_is_done(f) || (f->flags & FILE_NEVER) != 0 ||
+    return (f->size > 0 && known_file_read(f) >= f->size) || (f->flags & FILE_NEVER) != 0 ||
            (range != NULL && range->at >= range->limit);
 }
 
-/* A writer from a backup goes back to an earlier epoch, so a later file will do as well. */
-static enum joint find_joint(const struct file_registry *r, const struct file_plan *plan,
-                             const struct known_file *file, const struct link *own)
+/* It is nearly always the known file before. */
+static struct predecessor find_predecessor(const struct file_registry *r,
+                                           const struct file_plan *plan,
+                                           const struct known_file *file, const struct link *own)
 {
-    enum joint joint = own->after == 0 ? JOINT_WHOLE : JOINT_FIRST;
+    struct predecessor found = {0};
     for (const struct known_file *f = file; f > r->files;) {
-        struct link before;
-        bool is_read = is_through(plan, --f);
-        if (!(is_read || f->offset > 0) || !read_link(f->name, &before)) {
+        struct predecessor one = {.is_through = is_through(plan, --f)};
+        if (!(one.is_through || f->offset > 0) || !read_link(f->name, &one.link)) {
             continue;
         }
-        if (strcmp(before.store8, own->store8) != 0) {
-            return joint == JOINT_GAP ? joint : JOINT_OTHER_WRITER;
+        bool is_other = found.link.number > 0 && strcmp(one.link.store8, found.link.store8) != 0;
+        found = one.link.number > found.link.number && !is_other ? one : found;
+        if (is_other || (found.is_through && found.link.number == own->after)) {
+            break;
         }
-        if (is_read && before.epoch >= own->after) {
-            return JOINT_WHOLE;
-        }
-        joint = JOINT_GAP;
     }
-    return joint;
+    return found;
 }
 
-/* @owns the caller */
-static char *describe(enum joint joint, const char *path, const struct link *own)
+/* @param mend  what makes the rows right. @param fault  freed here */
+static int refuse_or_warn(const struct file_watch *w, const struct file_range *range, char *fault,
+                          const char *mend, struct error *e)
 {
-    if (joint == JOINT_OTHER_WRITER) {
-        return text_format("%s is from a writer that has started over, so rows may count twice",
-                           path);
+    OWNED char *text = fault;
+    OWNED char *folder = text_shell_word(w->folder);
+    if (mend != NULL && range->serial >= w->accepted_serials) {
+        return error_set(e, MILL_EREFUSED,
+                         "%s %s. %s, or keep the state and continue with --accept-loss %s",
+                         range->path, text, mend, folder);
     }
-    return text_format("%s follows part-%s-%010" PRIu64 "-*, which is missing or cannot be read",
-                       path, own->store8, own->after);
+    doubts_note(range->path,
+                "%s %s. The job goes on from there. To get changing rows right, %s"
+                "run `tidemill sync` on the writer",
+                range->path, text,
+                mend == NULL ? "" : "delete the earlier files, start this job with --fresh, and ");
+    return 0;
 }
 
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e)
 {
     const struct file_range *range = file_plan_current(plan);
+    if (!w->is_chain || plan->is_rerun || range->at > 0) {
+        return 0;
+    }
     const struct known_file *file = file_registry_find(&w->registry, range->serial);
     struct link own;
-    if (!w->is_chain || plan->is_rerun || range->at > 0 || !read_link(file->name, &own)) {
+    if (!read_link(file->name, &own)) {
         return 0;
     }
-    enum joint joint = find_joint(&w->registry, plan, file, &own);
-    if (joint == JOINT_WHOLE) {
+    struct predecessor before = find_predecessor(&w->registry, plan, file, &own);
+    uint64_t last = before.link.number;
+    if (last > 0 && strcmp(before.link.store8, own.store8) != 0) {
+        char *fault =
+            memory_text("is from a writer that has started over, so rows may count twice");
+        return refuse_or_warn(w, range, fault, "Start with --fresh", e);
+    }
+    if (last >= own.number) {
+        char *fault = text_format("comes after a later file was read, of number %" PRIu64, last);
+        return refuse_or_warn(w, range, fault, "Delete it", e);
+    }
+    if (last >= own.after && (before.is_through || last == 0)) {
         return 0;
     }
-    OWNED char *text = describe(joint, range->path, &own);
-    if (joint == JOINT_FIRST || file->serial < w->accepted_serials) {
-        doubts_note(range->path,
-                    "%s. The job goes on from there. If the stream has changing rows, `tidemill "
-                    "sync` on its writer sends the current ones again",
-                    text);
-        return 0;
+    char *fault =
+        text_format("follows files that are missing or cannot be read, of the numbers from %" PRIu64
+                    " to %" PRIu64,
+                    last + (before.is_through || last == 0), own.after);
+    return refuse_or_warn(w, range, fault, last == 0 ? NULL : "Put them back", e);
+}
+
+int file_chain_check_unpacked(struct file_watch *w, const struct file_plan *plan, struct error *e)
+{
+    const struct file_range *damaged = NULL;
+    for (uint32_t i = 0; w->is_chain && i < plan->count; i++) {
+        const struct file_range *range = &plan->ranges[i];
+        if (range->at == range->start) {
+            continue;
+        }
+        if (damaged != NULL) {
+            char *fault = text_format("follows %s, which cannot be unpacked", damaged->path);
+            return refuse_or_warn(w, range, fault, "Put a whole copy back", e);
+        }
+        const struct known_file *f = file_registry_find(&w->registry, range->serial);
+        struct link own;
+        bool is_left = range->is_packed && f->next_packed_size < range->limit;
+        damaged = is_left && read_link(f->name, &own) ? range : NULL;
     }
-    OWNED char *folder = text_shell_word(w->folder);
-    return error_set(e, MILL_EREFUSED,
-                     "%s. %s, or keep the state and continue with --accept-loss %s", text,
-                     joint == JOINT_GAP ? "Put that file back" : "Start with --fresh", folder);
+    return 0;
 }
 
 int file_chain_accept_loss(struct file_watch *w, const struct override *c)
@@ -108,4 +144,26 @@ void file_chain_take_listing(struct file_watch *w)
     if (w->accepts_loss && !w->was_listed) {
         w->accepted_serials = (uint64_t)r->source.next_serial + r->list->count;
     }
+}
+
+char *file_chain_find_end(const struct file_list *list)
+{
+    struct link own;
+    uint32_t count = list->count;
+    while (count > 0 && !read_link(list->files[count - 1].name, &own)) {
+        count--;
+    }
+    return memory_text(count > 0 ? list->files[count - 1].name : "");
+}
+
+void file_chain_cut(struct file_list *list, const char *end)
+{
+    uint32_t kept = 0;
+    for (const struct listed_file *f = list->files; f < list->files + list->count; f++) {
+        struct link own;
+        if (strcmp(f->name, end) <= 0 || !read_link(f->name, &own)) {
+            list->files[kept++] = *f;
+        }
+    }
+    list->count = kept;
 }

@@ -14,9 +14,18 @@
  *  @return 0, or MILL_EREFUSED */
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e);
 
+/** Before the commit: check that no file was read after a packed one that is damaged.
+ *  @return 0, or MILL_EREFUSED */
+int file_chain_check_unpacked(struct file_watch *w, const struct file_plan *plan, struct error *e);
+
 /** --accept-loss, before the first listing. @return as source_apply_override */
 int file_chain_accept_loss(struct file_watch *w, const struct override *c);
 
 /** Between a listing's match and its finish: let unread files go behind a new one whose name is
  *  before theirs. That one was put back, or came while the folder was listed. */
 void file_chain_take_listing(struct file_watch *w);
+
+/** Returns the name of a listing's last file of a chain, or "". @owns the caller */
+char *file_chain_find_end(const struct file_list *list);
+/** Drop the files of a chain that come after that one. */
+void file_chain_cut(struct file_list *list, const char *end);

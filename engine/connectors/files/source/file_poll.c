@@ -238,5 +238,10 @@ int file_poll(struct file_watch *w, int64_t now_ms, struct error *e)
     w->listed_us = clock_elapsed_us();
     struct file_moment when = file_poll_moment(w, now_ms);
     int rc = read_folder(w, e);
+    if (rc == 0 && w->once && w->is_chain) { /* only a later listing has all files up to its last */
+        OWNED char *end = file_chain_find_end(&w->list);
+        rc = read_folder(w, e);
+        file_chain_cut(&w->list, end);
+    }
     return rc == 0 ? file_poll_take(w, &when, e) : rc;
 }

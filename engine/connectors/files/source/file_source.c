@@ -448,6 +448,11 @@ static void block_done(struct source *base, const struct source_block *block,
 
 /* --- the end of an epoch --- */
 
+static int prepare(struct source *base, struct error *e)
+{
+    return file_chain_check_unpacked(&of(base)->watch, &of(base)->plan, e);
+}
+
 static int commit_into(struct source *base, struct store_batch *batch, struct error *e)
 {
     (void)e;
@@ -736,6 +741,7 @@ static const struct source_epoch_ops epoch_ops = {
     .poll = poll,
     .set_clock = set_clock,
     .leave_out = leave_out,
+    .prepare = prepare,
     .wants_commit = wants_commit,
     .is_idle = is_idle,
     .mark = mark,

@@ -14,6 +14,7 @@ struct cluster_output {
     struct remote remote; /* only for its name and its counts */
     struct row_sender sender;
     int64_t held_until_us; /* of a topic that jobs read: when its mark is written again */
+    bool has_written_mark;
 };
 
 /* The state of sending one epoch's rows. */
@@ -76,27 +77,31 @@ static int send_epoch(struct cluster_output *c, uint64_t epoch, struct rows_read
     return rc;
 }
 
-/* A cluster needs no mark for its rows, but one keeps other writers off a topic that jobs read. */
+/* A cluster needs no mark for its rows, but one keeps other writers off a topic that jobs read.
+ * Only the owner of the first shard writes it, or the instances would fence each other. */
 static int hold_topic(struct cluster_output *c, struct error *e)
 {
-    const struct output_env *env = c->remote.base.env;
-    const struct graph_output *g = c->remote.base.graph;
-    if (!settings_flag(&g->settings, "has_readers") || clock_elapsed_us() < c->held_until_us) {
+    struct remote *r = &c->remote;
+    const struct share *share = r->base.env->share;
+    const struct graph_output *g = r->base.graph;
+    bool writes = shards_have(share->shards, 0);
+    bool is_due = clock_elapsed_us() >= c->held_until_us || (writes && !c->has_written_mark);
+    if (!is_due || !settings_flag(&g->settings, "has_readers")) {
         return 0;
     }
-    OWNED char *name = marker_name(env->job_name, g);
-    const struct marker marker = {
-        {g->label, &env->share->settings, name, .is_stopped = env->share->is_stopped},
-        settings_text(&g->settings, "mark_topic")};
-    struct mark ours = marker_of_cluster(env->share, g), found = {0};
-    int rc = marker_read(&marker, false, &found, e);
-    bool may_adopt = !mark_may_have_rows(&found) || settings_flag(&g->settings, "may_be_adopted");
-    bool adopts = may_adopt && c->remote.overrides[OVERRIDE_ADOPT] && c->held_until_us == 0;
-    if (rc == 0 && found.store_id != 0 && found.store_id != ours.store_id && !adopts) {
-        return remote_refuse_readers(&c->remote, e);
+    OWNED char *name = marker_name(r->base.env->job_name, g);
+    const struct marker marker = marker_in_cluster(share, g, name);
+    int rc = marker_read(&marker, false, &r->mark, e);
+    bool is_foreign = r->mark.store_id != 0 && r->mark.store_id != share_id(share);
+    if (rc == 0 && is_foreign && !(r->overrides[OVERRIDE_ADOPT] && remote_may_adopt(r))) {
+        return remote_refuse_readers(r, e);
     }
-    rc = rc == 0 ? marker_write(&marker, &ours, e) : rc;
-    c->held_until_us = rc == 0 ? clock_elapsed_us() + HOLD_US : c->held_until_us;
+    rc = rc == 0 && (writes || is_foreign) ? marker_take(&marker, share, g, e) : rc;
+    if (rc == 0) {
+        r->overrides[OVERRIDE_ADOPT] = false;
+        c->held_until_us = clock_elapsed_us() + HOLD_US;
+        c->has_written_mark = writes;
+    }
     return rc;
 }
 

@@ -201,13 +201,6 @@ bool remote_roll_keeps(const struct output *o, const char *name)
     return roll_has_name(&((const struct remote_roll *)o)->now.roll, o->number, name);
 }
 
-void remote_roll_link(const struct remote *r, struct target *names)
-{
-    if (settings_flag(&r->base.graph->settings, "has_readers")) {
-        target_link(names, r->published);
-    }
-}
-
 /* --- files that no output continues --- */
 
 int remote_roll_each(struct store *store, remote_roll_fn fn, void *context, struct error *e)

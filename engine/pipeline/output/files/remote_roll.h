@@ -45,10 +45,6 @@ int remote_roll_finish(const struct output_removed *removed, struct error *e);
 int remote_roll_give_up(const struct output_env *env, uint16_t number, struct buffer *manifest,
                         struct store_batch *batch, struct error *e);
 
-/** Before a send: if jobs read the target, link the next part to the last one that it has.
- *  @thread the one that sends */
-void remote_roll_link(const struct remote *r, struct target *names);
-
 /** Called for each open file of the store; a nonzero result ends the walk. The file may have more
  *  bytes than `m` says. */
 typedef int (*remote_roll_fn)(void *context, const struct manifest *m);

@@ -41,11 +41,6 @@ char *target_hidden_path(const struct target *t, const char *name)
     return text_path(t->hidden, name);
 }
 
-void target_link(struct target *t, uint64_t after)
-{
-    snprintf(t->link, sizeof t->link, "after%" PRIu64 ".", after);
-}
-
 bool target_parse_link(const char *name, uint64_t *after)
 {
     const char *link = strstr(name, ".after");
@@ -56,8 +51,11 @@ bool target_parse_link(const char *name, uint64_t *after)
 void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, const char *extension,
                       char name[PART_NAME_MAX])
 {
-    snprintf(name, PART_NAME_MAX, "part-%s-%010" PRIu64 "-%04" PRIu32 ".%s%s", t->store8, epoch,
-             seq, t->link, extension);
+    bool is_linked = t->link.number > 0;
+    char link[32];
+    snprintf(link, sizeof link, "after%" PRIu64 ".", t->link.after);
+    snprintf(name, PART_NAME_MAX, "part-%s-%010" PRIu64 "-%04" PRIu32 ".%s%s", t->store8,
+             is_linked ? t->link.number : epoch, seq, is_linked ? link : "", extension);
 }
 
 bool target_parse_part(const char *name, char store8[STORE8_BYTES + 1], uint64_t *epoch)

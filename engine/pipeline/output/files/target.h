@@ -20,6 +20,7 @@
 #include "base/disk.h"
 #include "base/error.h"
 #include "pipeline/output/files/adoption.h"
+#include "pipeline/output/mark.h"
 #include "pipeline/state/store.h"
 
 #define PART_NAME_MAX        128
@@ -41,7 +42,7 @@ struct target {
     struct adoption *adoption;   /**< other stores whose files may stay; or NULL */
     const struct batch_ids *ids; /**< NULL: no mark is used (output/files/folder_mark.h) */
     struct folder_lock *lock;    /**< NULL: the folder is not locked */
-    char link[32];               /**< see target_link */
+    struct mark_link link;       /**< of the next part, if jobs read the folder */
 };
 
 struct target target_of(const struct disk *disk, const char *folder, uint64_t store_id);
@@ -98,12 +99,11 @@ int target_clean_up(struct target *t, target_keep_fn keep, void *context, struct
 /** Path of a file in the hidden folder. @owns the caller */
 char *target_hidden_path(const struct target *t, const char *name);
 
-/** Let the next part's name say the epoch of the part before it: its link is "after<epoch>.". */
-void target_link(struct target *t, uint64_t after);
 /** @return false: the name has no link */
 bool target_parse_link(const char *name, uint64_t *after);
 
-/** part-<store8>-<epoch>-<seq>.<link><extension> */
+/** part-<store8>-<epoch>-<seq>.<extension>; with a link,
+ * part-<store8>-<number>-<seq>.after<after>.<extension> */
 void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, const char *extension,
                       char name[PART_NAME_MAX]);
 /** Parses a part file's name. @return false if the name is not that of a part file */

@@ -23,8 +23,9 @@ struct marker {
 /** Returns the name of an output's group. A topic that jobs read has one for all writers, so that
  *  a second one meets the mark of the first. @owns the caller */
 char *marker_name(const char *job_name, const struct graph_output *output);
-/** Returns the mark with which a cluster holds a topic. */
-struct mark marker_of_cluster(const struct share *share, const struct graph_output *output);
+/** @param name  from marker_name; borrowed */
+struct marker marker_in_cluster(const struct share *share, const struct graph_output *output,
+                                const char *name);
 
 /**
  * @param is_fenced wait for a transaction that is ending. Before a fence, a transaction that a
@@ -32,8 +33,9 @@ struct mark marker_of_cluster(const struct share *share, const struct graph_outp
  * @return as kafka_wait_end
  */
 int marker_read(const struct marker *m, bool is_fenced, struct mark *found, struct error *e);
-/** Write the mark outside a transaction. This fences nobody. @return as kafka_wait_end */
-int marker_write(const struct marker *m, const struct mark *mark, struct error *e);
+/** Fence the topic's writer, and put a cluster's mark in place of its own. */
+int marker_take(const struct marker *m, const struct share *share,
+                const struct graph_output *output, struct error *e);
 /** Commit the producer's transaction, and the mark with it. */
 enum kafka_outcome marker_commit(const struct marker *m, struct kafka_producer *producer,
                                  const struct mark *mark, struct error *e);

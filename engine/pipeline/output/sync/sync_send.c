@@ -257,7 +257,7 @@ static int begin_again(struct remote *r, const struct manifest *m, struct error 
     if (r->mark.epoch != m->epoch || r->mark.rows == 0) {
         return 0;
     }
-    struct mark none = {r->mark.store_id, m->epoch, 0, m->id};
+    struct mark none = {r->mark.store_id, m->epoch, 0, .id = m->id};
     int rc = r->base.ops->remote->put_mark(r, &none, e);
     r->mark = rc == 0 ? none : r->mark;
     return rc;

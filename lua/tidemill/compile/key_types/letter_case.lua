@@ -161,6 +161,15 @@ function M.add_comparisons(list, finder, plan)
    end
 end
 
+---@param one tidemill.CaseDoubt
+---@param column tidemill.KeyColumn
+---@param fact string
+---@return string? the warning, if equal values of the column go to another job in several spellings
+local function of_spellings(one, column, fact)
+   local is_so = one.text == PASSED_ON and column.node.column_types.has_spellings(fact)
+   return is_so and PASSED_SPELLINGS or nil
+end
+
 --- Later steps with the same key would say the same, so only comparisons are warned of by step.
 ---@param one tidemill.CaseDoubt
 ---@param column tidemill.KeyColumn
@@ -169,14 +178,13 @@ local function warn(one, column, facts_of)
    local fact = origins.fact_of(column, facts_of)
    if type(fact) ~= "string" then return end
    local ignores_case, is_list = column.node.column_types.ignores_case(fact)
-   local has_spellings = one.text == PASSED_ON and column.node.column_types.has_spellings(fact)
-   if not (ignores_case or has_spellings) then return end
+   local format = ignores_case and one.text or of_spellings(one, column, fact)
+   if not format then return end
    local label, name = ("%s: %s"):format(one.node.line, step_names.of(one.node)), column.name:sub(2)
    local shown, read = "that is the table's key", "key"
    if column.name ~= "#" then
       shown, read = ("%q"):format(name), (name:find(NAME) and "row.%s" or "row[%q]"):format(name)
    end
-   local format = has_spellings and PASSED_SPELLINGS or one.text
    local text = format:format(shown, read .. (is_list and "[i]" or ""))
    doubts.say((one.text == COMPARED and label or column.node.line) .. text, label .. ": " .. text)
 end

@@ -17,8 +17,8 @@ local PARTS_MAX = 8
 
 local KINDS = {
    { "spell UUIDs in several ways", "Put mill.lower around them, and write all with dashes" },
-   { "mix dates, local times or times with an offset", "Convert them with mill.time" },
-   { "have addresses with and without a mask", 'Cut off "/32" and "/128"' },
+   { "spell dates and times in several ways", "Convert them with mill.time" },
+   { "spell addresses in several ways", 'Use mill.lower, and cut off "/32" and "/128"' },
    { "may end with blanks", "Cut off the blanks" },
 }
 

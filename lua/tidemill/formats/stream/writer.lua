@@ -147,7 +147,7 @@ local function in_order(what, stream)
    return sorted
 end
 
-local REFUSED = { "key", "headers", "time", "partition_by", "columns" }
+local REFUSED = { "key", "headers", "time", "partition_by", "columns", "mark_topic" }
 
 ---@param what string
 ---@param checked table
@@ -160,8 +160,7 @@ local function check_options(what, checked)
          .. "its order; remove %s", what, refused)
    elseif checked.keep or checked.keep_max then
       options.fail("%s: keep and keep_max would delete files of a stream that a reader has not "
-         .. "read yet. Remove them, and delete only files that all readers have read; or write to "
-         .. "a topic, whose readers notice a loss", what)
+         .. "read yet. Remove them, and delete only files that all readers have read", what)
    end
 end
 
@@ -184,7 +183,7 @@ function M.envelope(what, checked)
       node.feeds_job, node.explained = true, ("holds = %q"):format(holds_of.text(holds))
       node.tells_loading = holds.for_ms and not holds.windowed
       node.settings.note_begins, node.settings.has_changes = beginning(holds), holds.for_ms and true
-      node.settings.has_readers = true
+      node.settings.has_readers, node.settings.is_chain = true, is_folder or nil
       node.settings.may_be_adopted = not (is_folder or holds.for_ms) or nil
       node.refuse_cluster = holds.timed and refuse_time or is_folder and refuse_folder
          or node.refuse_cluster

@@ -16,14 +16,14 @@ static void a_mark_is_good_while_the_topic_has_what_follows_it(void **state)
     } cases[] = {
         {{0}, {0, 9}, MARK_UNUSED},
         {{0}, {1, 9}, MARK_MISSING},
-        {{8, 3, MARK_ALL_ROWS, ID}, {0, 9}, MARK_FOREIGN},
-        {{WRITER, 0, MARK_ALL_ROWS, 0}, {1, 9}, MARK_GOOD},
-        {{WRITER, 0, MARK_ALL_ROWS, 0}, {2, 9}, MARK_BEHIND},
-        {{WRITER, 9, MARK_ALL_ROWS, ID}, {8, 9}, MARK_GOOD},
-        {{WRITER, 9, MARK_ALL_ROWS, ID}, {9, 9}, MARK_BEHIND},
-        {{WRITER, 9, MARK_ALL_ROWS, ID}, {0, 8}, MARK_DIVERGED},
-        {{WRITER, 9, 0, ID}, {4, 9}, MARK_GOOD},
-        {{WRITER, 9, 0, ID}, {5, 9}, MARK_BEHIND},
+        {{8, 3, MARK_ALL_ROWS, .id = ID}, {0, 9}, MARK_FOREIGN},
+        {{WRITER, 0, MARK_ALL_ROWS, .id = 0}, {1, 9}, MARK_GOOD},
+        {{WRITER, 0, MARK_ALL_ROWS, .id = 0}, {2, 9}, MARK_BEHIND},
+        {{WRITER, 9, MARK_ALL_ROWS, .id = ID}, {8, 9}, MARK_GOOD},
+        {{WRITER, 9, MARK_ALL_ROWS, .id = ID}, {9, 9}, MARK_BEHIND},
+        {{WRITER, 9, MARK_ALL_ROWS, .id = ID}, {0, 8}, MARK_DIVERGED},
+        {{WRITER, 9, 0, .id = ID}, {4, 9}, MARK_GOOD},
+        {{WRITER, 9, 0, .id = ID}, {5, 9}, MARK_BEHIND},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct mark anew = shard_mark_at(WRITER, cases[i].range);
@@ -36,7 +36,7 @@ static void a_mark_is_good_while_the_topic_has_what_follows_it(void **state)
 static void a_target_that_is_restored_to_its_former_owner_has_lost_rows(void **state)
 {
     (void)state;
-    struct mark former = {8, 3, MARK_ALL_ROWS, ID};
+    struct mark former = {8, 3, MARK_ALL_ROWS, .id = ID};
     struct offset_range unused = {0, 9};
     struct offset_range used = {1, 9};
     assert_int_equal(shard_mark_judge(&former, WRITER, true, unused), MARK_UNUSED);
@@ -46,7 +46,7 @@ static void a_target_that_is_restored_to_its_former_owner_has_lost_rows(void **s
 static void a_mark_names_one_message(void **state)
 {
     (void)state;
-    struct mark m = {WRITER, 9, MARK_ALL_ROWS, shard_mark_id(5, 0xabc)};
+    struct mark m = {WRITER, 9, MARK_ALL_ROWS, .id = shard_mark_id(5, 0xabc)};
     assert_true(shard_mark_names(&m, 8, 0xabc));
     assert_false(shard_mark_names(&m, 9, 0xabc));
     assert_false(shard_mark_names(&m, 8, 0xabd));

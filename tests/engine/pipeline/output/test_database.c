@@ -8,18 +8,18 @@ static void an_unexpected_mark_is_judged(void **state)
     (void)state;
     struct graph_output graph = {.target = "t"};
     struct database b = {.remote = {.base.graph = &graph, .mark = {7, 4, 0, 0}}};
-    struct mark wanted = {7, 5, 0, 55};
-    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 5, 0, 56}, &wanted, NULL),
+    struct mark wanted = {7, 5, 0, .id = 55};
+    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 5, 0, .id = 56}, &wanted, NULL),
                      MILL_EDOWN);
-    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 5, 0, 55}, &wanted, NULL), 0);
-    assert_int_equal(database_judge_mark(&b, &(struct mark){8, 5, 0, 0}, &wanted, NULL),
+    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 5, 0, .id = 55}, &wanted, NULL), 0);
+    assert_int_equal(database_judge_mark(&b, &(struct mark){8, 5, 0, .id = 0}, &wanted, NULL),
                      MILL_EDOWN);
-    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 6, 0, 0}, &wanted, NULL),
+    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 6, 0, .id = 0}, &wanted, NULL),
                      MILL_EDOWN);
-    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 3, 0, 0}, &wanted, NULL),
+    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 3, 0, .id = 0}, &wanted, NULL),
                      MILL_EDOWN);
     database_committed(&b);
-    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 5, 0, 55}, &wanted, NULL),
+    assert_int_equal(database_judge_mark(&b, &(struct mark){7, 5, 0, .id = 55}, &wanted, NULL),
                      MILL_EREFUSED);
 }
 

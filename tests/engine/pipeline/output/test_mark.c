@@ -13,8 +13,9 @@ static const struct {
     struct mark mark;
     enum mark_verdict verdict;
 } cases[] = {
-    {{0, 0, 0, 0}, MARK_MISSING}, {{8, 4, 1, 0}, MARK_FOREIGN}, {{7, 3, 1, 0}, MARK_BEHIND},
-    {{7, 4, 1, 0}, MARK_GOOD},    {{7, 6, 1, 0}, MARK_GOOD},    {{7, 7, 1, 0}, MARK_AHEAD},
+    {{0, 0, 0, .id = 0}, MARK_MISSING}, {{8, 4, 1, .id = 0}, MARK_FOREIGN},
+    {{7, 3, 1, .id = 0}, MARK_BEHIND},  {{7, 4, 1, .id = 0}, MARK_GOOD},
+    {{7, 6, 1, .id = 0}, MARK_GOOD},    {{7, 7, 1, .id = 0}, MARK_AHEAD},
 };
 
 static void a_mark_is_good_between_what_was_confirmed_and_what_was_sent(void **state)
@@ -61,15 +62,15 @@ static void only_a_store_that_has_sent_nothing_is_told_of_restore(void **state)
 static void a_mark_says_where_to_go_on(void **state)
 {
     (void)state;
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, 0}, 4, 10), 10);
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, 0}, 5, 10), 3);
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, 0}, 6, 10), 0);
-    assert_int_equal(mark_rows_of(&(struct mark){7, 5, MARK_ALL_ROWS, 0}, 5, 10), 10);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, .id = 0}, 4, 10), 10);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, .id = 0}, 5, 10), 3);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, 3, .id = 0}, 6, 10), 0);
+    assert_int_equal(mark_rows_of(&(struct mark){7, 5, MARK_ALL_ROWS, .id = 0}, 5, 10), 10);
 }
 
 static enum mark_verdict judge(const struct mark_bounds *bounds, uint64_t epoch, uint64_t id)
 {
-    return mark_judge(&(struct mark){7, epoch, MARK_ALL_ROWS, id}, bounds);
+    return mark_judge(&(struct mark){7, epoch, MARK_ALL_ROWS, .id = id}, bounds);
 }
 
 /* A release without ids has committed epochs up to 6, with rows up to 4. */
@@ -96,10 +97,10 @@ static void a_mark_has_one_text(void **state)
         struct mark mark;
         const char *text;
     } forms[] = {
-        {{0xab, 7, MARK_ALL_ROWS, 0}, "00000000000000ab"},
-        {{0xab, 7, 25, 0}, "00000000000000ab:25"},
-        {{0xab, 7, MARK_ALL_ROWS, 0xcd}, "00000000000000ab-00000000000000cd"},
-        {{0xab, 7, 25, 0xcd}, "00000000000000ab-00000000000000cd:25"},
+        {{0xab, 7, MARK_ALL_ROWS, .id = 0}, "00000000000000ab"},
+        {{0xab, 7, 25, .id = 0}, "00000000000000ab:25"},
+        {{0xab, 7, MARK_ALL_ROWS, .id = 0xcd}, "00000000000000ab-00000000000000cd"},
+        {{0xab, 7, 25, .id = 0xcd}, "00000000000000ab-00000000000000cd:25"},
     };
     for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
         OWNED char *text = mark_to_text(&forms[i].mark);
