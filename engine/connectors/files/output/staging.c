@@ -134,8 +134,9 @@ int staging_write(const struct staging *s, const struct publication *p, uint64_t
 struct move {
     char *from;
     char *to;
-    char *folder;             /* of `to` */
-    struct disk_entry staged; /* it does not exist if the file was moved before */
+    char *folder;              /* of `to` */
+    struct disk_entry staged;  /* it does not exist if the file was moved before */
+    const struct move *before; /* in its group; or NULL */
 };
 
 /* No later sync saves a name whose sync has failed. So a step is undone then, and the next try
@@ -164,6 +165,8 @@ static int save_group(struct walk *w, struct error *e)
         if (rc != 0 && m->staged.exists) {
             w->step->undo(w->staging, m);
         }
+    }
+    for (struct move *m = w->group; m < w->group + w->count; m++) {
         memory_free(m->from);
         memory_free(m->to);
         memory_free(m->folder);
@@ -183,6 +186,7 @@ static int walk_chunk(void *context, struct slice bytes, struct error *e)
         *m = (struct move){file_path(w->staging, w->index),
                            .to = text_format("%s/%.*s", t->folder, (int)line.size, line.data)};
         m->folder = text_folder_of(m->to);
+        m->before = m > w->group ? m - 1 : NULL;
         rc = disk_stat(t->disk, m->from, &m->staged, e);
         rc = rc == 0 && m->staged.exists ? w->step->act(w->staging, m, e) : rc;
         rc = rc == 0 && w->count == SINGLE_SYNCS_MAX ? save_group(w, e) : rc;
@@ -206,6 +210,14 @@ static int make_partition(const struct staging *s, const struct move *m, struct 
     return disk_make_folder(s->target->disk, m->folder, e);
 }
 
+/* Whether the move before has synced this folder, as a parent of its own. */
+static bool is_saved_before(const struct move *m, const char *path)
+{
+    const struct move *b = m->before;
+    return b != NULL && b->staged.exists && text_starts_with(b->folder, path) &&
+           b->folder[strlen(path)] == '/';
+}
+
 static int save_partition(const struct staging *s, const struct move *m, struct error *e)
 {
     const struct target *t = s->target;
@@ -213,7 +225,7 @@ static int save_partition(const struct staging *s, const struct move *m, struct 
     int rc = 0;
     while (rc == 0 && m->staged.exists && strlen(path) > strlen(t->folder)) {
         *strrchr(path, '/') = '\0';
-        rc = disk_sync_folder(t->disk, path, e);
+        rc = is_saved_before(m, path) ? 0 : disk_sync_folder(t->disk, path, e);
     }
     return rc;
 }

@@ -79,7 +79,7 @@ static void no_file_of_many_is_lost_after_a_failed_sync(void **state)
     }
     assert_int_equal(buffer_append_byte(&rows, 0), 0);
     bool has_failed = true;
-    for (uint32_t sync = PARTITIONS; has_failed; sync += 131) {
+    for (uint32_t sync = PARTITIONS; has_failed; sync += 61) {
         struct output_world *w = begin(true, rows.data);
         fake_disk_fail(w->fake, sync, MILL_ESYNC);
         (void)world_publish(w);
@@ -93,7 +93,7 @@ static void no_file_of_many_is_lost_after_a_failed_sync(void **state)
             OWNED char *line = text_format("%d\n", i);
             assert_string_equal(world_read(w, path), line);
         }
-        assert_true(has_failed || sync > 4 * PARTITIONS);
+        assert_true(has_failed || sync > 2 * PARTITIONS);
         output_world_end(&(void *){w});
     }
 }
