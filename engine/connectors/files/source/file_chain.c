@@ -52,22 +52,23 @@ static struct predecessor find_predecessor(const struct file_registry *r,
     return found;
 }
 
-/* @param mend  what makes the rows right. @param fault  freed here */
+/* @param advice  what makes the rows right. @param fault  freed here */
 static int refuse_or_warn(const struct file_watch *w, const struct file_range *range, char *fault,
-                          const char *mend, struct error *e)
+                          const char *advice, struct error *e)
 {
     OWNED char *text = fault;
     OWNED char *folder = text_shell_word(w->folder);
-    if (mend != NULL && range->serial >= w->accepted_serials) {
+    if (advice != NULL && range->serial >= w->accepted_serials) {
         return error_set(e, MILL_EREFUSED,
                          "%s %s. %s, or keep the state and continue with --accept-loss %s",
-                         range->path, text, mend, folder);
+                         range->path, text, advice, folder);
     }
     doubts_note(range->path,
                 "%s %s. The job goes on from there. To get changing rows right, %s"
                 "run `tidemill sync` on the writer",
                 range->path, text,
-                mend == NULL ? "" : "delete the earlier files, start this job with --fresh, and ");
+                advice == NULL ? ""
+                               : "delete the earlier files, start this job with --fresh, and ");
     return 0;
 }
 

@@ -183,7 +183,7 @@ function M.envelope(what, checked)
       node.feeds_job, node.explained = true, ("holds = %q"):format(holds_of.text(holds))
       node.tells_loading = holds.for_ms and not holds.windowed
       node.settings.note_begins, node.settings.has_changes = beginning(holds), holds.for_ms and true
-      node.settings.has_readers, node.settings.is_chain = true, is_folder or nil
+      node.settings.has_readers, node.settings.is_chain = true, is_folder
       node.settings.may_be_adopted = not (is_folder or holds.for_ms) or nil
       node.refuse_cluster = holds.timed and refuse_time or is_folder and refuse_folder
          or node.refuse_cluster

@@ -81,6 +81,7 @@ static void no_file_of_many_is_lost_after_a_failed_sync(void **state)
     bool has_failed = true;
     for (uint32_t sync = PARTITIONS; has_failed; sync += 61) {
         struct output_world *w = begin(true, rows.data);
+        fake_disk_keep(w->fake, 0);
         fake_disk_fail(w->fake, sync, MILL_ESYNC);
         (void)world_publish(w);
         has_failed = w->error.code != 0;
