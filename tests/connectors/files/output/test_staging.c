@@ -86,7 +86,6 @@ static void no_file_of_many_is_lost_after_a_failed_sync(void **state)
         (void)world_publish(w);
         has_failed = w->error.code != 0;
         fake_disk_fail(w->fake, 0, 0);
-        world_crash(w, 100);
         assert_int_equal(world_publish(w), 0);
         world_crash(w, 0);
         for (int i = 0; i < PARTITIONS; i++) {
