@@ -116,6 +116,20 @@ def signal_at(job, data, call, number):
     return hook
 
 
+def freeze_without_the_lock(job, data, call):
+    """As signal_at. An instance that froze with the ledger's lock would keep all others out."""
+    calls = []
+
+    def hook(_):
+        calls.append(1)
+        if len(calls) == call:
+            with contextlib.closing(sqlite3.connect(job.place / "ledger.db", timeout=60)) as db:
+                db.execute("BEGIN EXCLUSIVE")
+                job.running[data].signal(signal.SIGSTOP)
+                job.wait_for_freeze(data)
+    return hook
+
+
 def wait_for_death(job, data):
     dying = job.running.pop(data)
     job.wait_until(lambda: not dying.is_running(), f"{data} is killed")
@@ -133,7 +147,7 @@ def test_cluster_output_with_marks_is_exact_through_kills_and_a_freeze(place):
             job.send()
             wait_for_death(job, "a")
         job.start("a")
-        server.on_row = signal_at(job, "a", 2, signal.SIGSTOP)
+        server.on_row = freeze_without_the_lock(job, "a", 2)
         job.send().wait_for_freeze("a")
         job.start("b")
         job.send().check_log(entries(place))

@@ -7,7 +7,7 @@ local KEYED = "lines:key_by(tostring)"
 for text, why in pairs {
    ["lines" .. TO_FILES:format('partition_by = "k"')] = "remove partition_by",
    ["lines" .. TO_KAFKA:format('topic = "t", key = "k"')] = "remove key",
-   ["lines" .. TO_FILES:format('keep = "1h"')] = "whose readers notice a loss",
+   ["lines" .. TO_FILES:format('keep = "1h"')] = "delete only files that all readers have read",
    ["lines" .. TO_KAFKA:format('topic = "t", exactly_once = false')] = "remove exactly_once",
    ["lines" .. TO_KAFKA:format('topic = "t", when_full = "drop_oldest"')] = "remove when_full",
    ["lines" .. TO_KAFKA:format('topic = "t", id = "b"')] = "remove id",
