@@ -21,8 +21,8 @@ int file_chain_check_unpacked(struct file_watch *w, const struct file_plan *plan
 /** --accept-loss, before the first listing. @return as source_apply_override */
 int file_chain_accept_loss(struct file_watch *w, const struct override *c);
 
-/** Between a listing's match and its finish: let unread files go behind a new one whose name is
- *  before theirs. That one was put back, or came while the folder was listed. */
+/** Keep unread files in the order of their names when an earlier file appears late. It may have
+ *  been put back, or missed by a listing. Call this before file_registry_finish. */
 void file_chain_take_listing(struct file_watch *w);
 
 /** Returns the name of a listing's last file of a chain, or "". @owns the caller */
