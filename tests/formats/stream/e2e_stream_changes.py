@@ -125,10 +125,8 @@ def test_a_file_that_was_deleted_unread_stops_the_reader(place, options):
     second.rename(place / "away")
     for _ in range(2):
         cut.once("reader").exits(3).says("from 2 to 2")
-    check_equal(cut.rows(), [0], "the rows before the first gap")
     shutil.copy(place / "away", second)
     cut.once("reader").exits(3).says("--accept-loss mid")
-    check_equal(cut.rows(), [0, 1, 2, 3], "the rows before the second gap")
     cut.once("reader", "--accept-loss", "mid").exits(0).says("that are missing")
     for path in parts(place):
         path.unlink()

@@ -378,10 +378,11 @@ static int cut_block(struct file_source *s, struct source_block *block, struct e
 }
 
 /* A listing can miss a file that comes meanwhile, so the folder is listed again before a gap stops
- * the job. Thus the files before the gap are committed too. */
+ * the job. With --once, file_poll has done that already, and the epoch must not end here: as the
+ * last one, it would close the windows. */
 static int hold_at_gap(struct file_source *s, const struct file_range *range, struct error *e)
 {
-    if (s->watch.once ? s->plan.sequence == 0 : s->held == range->serial + 1) {
+    if (s->watch.once || s->held == range->serial + 1) {
         return e->code;
     }
     error_clear(e);
