@@ -211,25 +211,13 @@ static bool is_inherited(const struct remote *r)
            remote_notes_is_former(env->disk, env->data_folder, r->mark.store_id);
 }
 
-bool remote_may_adopt(const struct remote *r)
+int remote_check_takeover(const struct remote *r, struct error *e)
 {
-    return !mark_may_have_rows(&r->mark) ||
-           settings_flag(&r->base.graph->settings, "may_be_adopted");
-}
-
-/* Other jobs have made state of what a target with `has_readers` got. A store that begins anew
- * would give them the same again. One that a cluster has left goes on where that stopped. */
-static bool misleads_readers(const struct remote *r)
-{
-    const struct settings *settings = &r->base.graph->settings;
-    bool goes_on = is_inherited(r) && r->base.env->epoch > 0;
-    return settings_flag(settings, "has_readers") && verdict_of(r) == MARK_FOREIGN &&
-           mark_may_have_rows(&r->mark) && !goes_on &&
-           !(remote_may_adopt(r) && r->overrides[OVERRIDE_ADOPT]);
-}
-
-int remote_refuse_readers(const struct remote *r, struct error *e)
-{
+    bool may_adopt =
+        !mark_may_have_rows(&r->mark) || settings_flag(&r->base.graph->settings, "may_be_adopted");
+    if (may_adopt && r->overrides[OVERRIDE_ADOPT]) {
+        return 0;
+    }
     OWNED char *word = text_shell_word(r->base.graph->target);
     OWNED char *adopt = text_format(". If no record will come twice, go on with --adopt %s", word);
     return error_set(e, MILL_EREFUSED,
@@ -237,13 +225,21 @@ int remote_refuse_readers(const struct remote *r, struct error *e)
                      "and its readers would count both. Give each writer a folder or topic of its "
                      "own; restore that data directory; or write to a new one, and start the "
                      "readers with --fresh%s",
-                     word, remote_may_adopt(r) ? adopt : "");
+                     word, may_adopt ? adopt : "");
+}
+
+/* A store that a cluster has left goes on where that stopped, so it takes nothing over. */
+static bool takes_readers_over(const struct remote *r)
+{
+    bool goes_on = is_inherited(r) && r->base.env->epoch > 0;
+    return settings_flag(&r->base.graph->settings, "has_readers") &&
+           verdict_of(r) == MARK_FOREIGN && mark_may_have_rows(&r->mark) && !goes_on;
 }
 
 static int check_mark(struct remote *r, struct error *e)
 {
-    if (misleads_readers(r)) {
-        return remote_refuse_readers(r, e);
+    if (takes_readers_over(r) && remote_check_takeover(r, e) != 0) {
+        return e->code;
     }
     enum mark_verdict verdict = verdict_of(r);
     struct mark_bounds ours = bounds_of(r);

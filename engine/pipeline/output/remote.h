@@ -14,6 +14,12 @@
  * there is no such output, to a substitute that is made from the settings in their manifest
  * (output/remotes.h).
  *
+ * A format may give an output these settings:
+ *
+ *     has_readers     other jobs make state of the rows, so a new writer must not repeat them
+ *     may_be_adopted  even so, --adopt lets a new writer go on
+ *     is_chain        the name of each file says which one it follows (files/target.h)
+ *
  * @thread output_ops.open runs on the coordinator and must not touch the target. The functions of
  * remote_ops run on the output's own thread, one at a time, beside those of other outputs;
  * disconnect also when the output closes
@@ -160,10 +166,9 @@ void remote_note_content(struct remote *r);
 int remote_publish_mark(struct remote *r, const struct manifest *m, struct error *e);
 /** Note in `overrides` whether the command line has this one for the target. */
 void remote_take_override(struct remote *r, enum override_kind kind);
-/** Whether --adopt can do no harm to the readers of a target that has another writer's mark. */
-bool remote_may_adopt(const struct remote *r);
-/** Say that a target with `has_readers` has another writer's mark. @return MILL_EREFUSED */
-int remote_refuse_readers(const struct remote *r, struct error *e);
+/** Check that the job may replace another writer's mark in a target with `has_readers`.
+ *  @return 0, or MILL_EREFUSED */
+int remote_check_takeover(const struct remote *r, struct error *e);
 
 /** Returns the mark of a target that has the first `rows` rows of a manifest (or MARK_ALL_ROWS). */
 struct mark remote_mark_after(const struct remote *r, const struct manifest *m, uint64_t rows);

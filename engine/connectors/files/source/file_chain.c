@@ -52,24 +52,26 @@ static struct predecessor find_predecessor(const struct file_registry *r,
     return found;
 }
 
-/* @param advice  what makes the rows right. @param fault  freed here */
-static int refuse_or_warn(const struct file_watch *w, const struct file_range *range, char *fault,
-                          const char *advice, struct error *e)
+/* @param steps  what must be done before the sync */
+static void warn_of_gap(const struct file_range *range, const char *fault, const char *steps)
 {
-    OWNED char *text = fault;
-    OWNED char *folder = text_shell_word(w->folder);
-    if (advice != NULL && range->serial >= w->accepted_serials) {
-        return error_set(e, MILL_EREFUSED,
-                         "%s %s. %s, or keep the state and continue with --accept-loss %s",
-                         range->path, text, advice, folder);
-    }
     doubts_note(range->path,
                 "%s %s. The job goes on from there. To get changing rows right, %s"
                 "run `tidemill sync` on the writer",
-                range->path, text,
-                advice == NULL ? ""
-                               : "delete the earlier files, start this job with --fresh, and ");
-    return 0;
+                range->path, fault, steps);
+}
+
+static int refuse_unless_accepted(const struct file_watch *w, const struct file_range *range,
+                                  const char *fault, const char *advice, struct error *e)
+{
+    if (range->serial < w->accepted_serials) {
+        warn_of_gap(range, fault, "delete the earlier files, start this job with --fresh, and ");
+        return 0;
+    }
+    OWNED char *folder = text_shell_word(w->folder);
+    return error_set(e, MILL_EREFUSED,
+                     "%s %s. %s, or keep the state and continue with --accept-loss %s", range->path,
+                     fault, advice, folder);
 }
 
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e)
@@ -86,22 +88,26 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
     struct predecessor before = find_predecessor(&w->registry, plan, file, &own);
     uint64_t last = before.link.number;
     if (last > 0 && strcmp(before.link.store8, own.store8) != 0) {
-        char *fault =
-            memory_text("is from a writer that has started over, so rows may count twice");
-        return refuse_or_warn(w, range, fault, "Start with --fresh", e);
+        const char *fault = "is from a writer that has started over, so rows may count twice";
+        return refuse_unless_accepted(w, range, fault, "Start with --fresh", e);
     }
     if (last >= own.number) {
-        char *fault = text_format("comes after a later file was read, of number %" PRIu64, last);
-        return refuse_or_warn(w, range, fault, "Delete it", e);
+        OWNED char *fault =
+            text_format("comes after a later file was read, of number %" PRIu64, last);
+        return refuse_unless_accepted(w, range, fault, "Delete it", e);
     }
     if (last >= own.after && (before.is_through || last == 0)) {
         return 0;
     }
-    char *fault =
+    OWNED char *fault =
         text_format("follows files that are missing or cannot be read, of the numbers from %" PRIu64
                     " to %" PRIu64,
                     last + (before.is_through || last == 0), own.after);
-    return refuse_or_warn(w, range, fault, last == 0 ? NULL : "Put them back", e);
+    if (last == 0) { /* a new reader begins with what is left */
+        warn_of_gap(range, fault, "");
+        return 0;
+    }
+    return refuse_unless_accepted(w, range, fault, "Put them back", e);
 }
 
 int file_chain_check_unpacked(struct file_watch *w, const struct file_plan *plan, struct error *e)
@@ -113,8 +119,8 @@ int file_chain_check_unpacked(struct file_watch *w, const struct file_plan *plan
             continue;
         }
         if (damaged != NULL) {
-            char *fault = text_format("follows %s, which cannot be unpacked", damaged->path);
-            return refuse_or_warn(w, range, fault, "Put a whole copy back", e);
+            OWNED char *fault = text_format("follows %s, which cannot be unpacked", damaged->path);
+            return refuse_unless_accepted(w, range, fault, "Put a whole copy back", e);
         }
         const struct known_file *f = file_registry_find(&w->registry, range->serial);
         struct link own;

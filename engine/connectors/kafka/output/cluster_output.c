@@ -93,9 +93,7 @@ static int hold_topic(struct cluster_output *c, struct error *e)
     const struct marker marker = marker_in_cluster(share, g, name);
     int rc = marker_read(&marker, false, &r->mark, e);
     bool is_foreign = r->mark.store_id != 0 && r->mark.store_id != share_id(share);
-    if (rc == 0 && is_foreign && !(r->overrides[OVERRIDE_ADOPT] && remote_may_adopt(r))) {
-        return remote_refuse_readers(r, e);
-    }
+    rc = rc == 0 && is_foreign ? remote_check_takeover(r, e) : rc;
     rc = rc == 0 && (writes || is_foreign) ? marker_take(&marker, share, g, e) : rc;
     if (rc == 0) {
         r->overrides[OVERRIDE_ADOPT] = false;
