@@ -231,6 +231,23 @@ def test_the_feeder_warns_of_a_column_whose_values_have_several_spellings(place,
         check((f'"mail", whose {warning}' in said) == is_warned, "the job said {}", said)
 
 
+def test_a_cluster_warns_where_a_uuid_of_the_feeder_meets_a_text_in_capitals(place):
+    job, one = Counting(place, broker.shared()), "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
+    db = Database("CREATE TABLE u (id uuid PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, of text);"
+                  f"INSERT INTO u VALUES ('{one}'); INSERT INTO t VALUES (1, '{one.upper()}')")
+    shop = f'local shop = job:postgres {{ url = "{db.url()}", slot = "{db.slot}" }}\n'
+    tables = ['shop:table("u")', 'shop:table("t")']
+    joined = '%s:join(%s:map_keys("of")):to_kafka { brokers = brokers, topic = "' + job.output + '" }'
+    cluster_script(job, shop + joined % tuple(tables))
+    writes, reads = zip(*advised_lines(job))
+    script(place, "feeder", shop + "\n".join(map(str.__add__, tables, writes)))
+    place.run("run", "--once", "feeder.lua").exits(0)
+    cluster_script(job, joined % reads)
+    job.start("a")
+    job.start("b")
+    job.wait_until(lambda: any("byte for byte" in one.err() for one in job.running.values()), "one warns")
+
+
 BANK = """
 local totals = history:map_keys("aid"):join(accounts)
    :map_to_pair(function(_, v) return v.left.tid, v.left.delta + %d * v.right.abalance end)

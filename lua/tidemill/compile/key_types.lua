@@ -10,8 +10,10 @@
 --- member ".NAME" has the type of a column, and "#" that of the key, or a list for its parts.
 ---
 --- Rows may also have lost their types on the way from another job. Their node then has a
---- `key_watcher`, which sees the keys wherever they meet others.
+--- `key_watcher`, which sees the keys that would have been converted. With `has_unique_keys`, no
+--- two of its own keys are equal for the table either.
 local abi = require "tidemill.abi"
+local collections = require "tidemill.values.collections"
 local decimals = require "tidemill.values.decimals"
 local doubts = require "tidemill.api.doubts"
 local editions = require "tidemill.api.editions"
@@ -57,36 +59,46 @@ local M = {}
 ---@field link_distinct function M.link_distinct, for the stage's own code
 ---@field rules tidemill.ColumnTypes?
 ---@field is_v2 boolean
----@field watcher function? of a node before it, as for `made` of a loop's writer
+---@field watched tidemill.KeyOrigin? of all inputs, if it or a part of it has a watcher
 ---@field settings table? for the engine
 
 -- Planning
 
---- The origins of the keys by which a stage groups its inputs.
+--- The items of a stage's lineage for the keys by which it groups its inputs.
 ---@param finder table of origins.lua
 ---@param node table
----@return tidemill.KeyOrigin[]
-local function find_inputs(finder, node)
+---@return table[]
+local function key_items(finder, node)
    local found = {}
    if stages.of(node).passes_keys or node.unwraps then return found end
    for _, item in ipairs(finder.traced:trace(node).items) do
-      local input = item.input or 1
-      if item.role == "key" then found[input] = finder:add(found[input], item.term) end
+      if item.role == "key" then found[#found + 1] = item end
    end
    return found
 end
 
---- The `key_watcher` before a stage whose keys come from several places.
 ---@param finder table
 ---@param node table
----@return function?
-local function find_watcher(finder, node)
-   local watched, keys = inputs_of.find(node, "key_watcher")[1], {}
-   if not watched or stages.of(node).passes_keys or node.unwraps then return nil end
-   for _, item in ipairs(finder.traced:trace(node).items) do
-      if item.role == "key" then keys[#keys + 1] = item end
+---@return tidemill.KeyOrigin[] by input
+local function find_inputs(finder, node)
+   local found = {}
+   for _, item in ipairs(key_items(finder, node)) do
+      local input = item.input or 1
+      found[input] = finder:add(found[input], item.term)
    end
-   return keys[2] and watched.key_watcher
+   return found
+end
+
+---@param finder table
+---@param node table
+---@return tidemill.KeyOrigin? of all keys of a stage, if some need a watcher
+local function find_watched(finder, node)
+   local items, all, is_own = key_items(finder, node), nil, true
+   for _, item in ipairs(items) do
+      all = finder:add(all, item.term)
+      is_own = is_own and finder.unique[item.term] and item.term == items[1].term
+   end
+   return not is_own and origins.watcher_in(all) and all or nil
 end
 
 --- A table's key is unique by the table's own rules, so it needs no conversion unless it meets
@@ -171,7 +183,7 @@ local function plan_stage(plan, finder, node, is_v2)
    letter_case.add(plan.case_doubts, node, origins.columns_of(inputs, "operands"),
       letter_case.COMPUTED)
    plan_distinct(plan, finder, node, keys, read)
-   node.key_types, keys.watcher = keys, not keys.inputs and find_watcher(finder, node) or nil
+   node.key_types, keys.watched = keys, find_watched(finder, node)
    if not is_v2 then return end
    keys.settings = { keys_by_value = true }
    if read[1] then
@@ -197,6 +209,14 @@ local function plan_deletions(plan)
    end
 end
 
+---@param plan table
+---@return table[] the nodes with a `key_watcher` before any stage
+local function find_watched_nodes(plan)
+   local ends = {}
+   for i, stage in ipairs(plan.stages) do ends[i] = stage.node end
+   return collections.having(collections.reached(ends, inputs_of.of), "key_watcher")
+end
+
 --- Give the nodes of stages `key_types`, a tidemill.StageKeys; `may_have_decimal_keys`; and
 --- `key_readings` for readings.lua. Give the plan `case_doubts`.
 ---@param plan table
@@ -205,8 +225,10 @@ function M.plan(plan, job)
    local is_v2, has_table = editions.follows_in_data("equal_numbers", job.edition), false
    for _, stage in ipairs(plan.stages) do has_table = has_table or stage.node.column_types end
    plan_deletions(plan)
-   if not (is_v2 or has_table) then return end
+   local watched = find_watched_nodes(plan)
+   if not (is_v2 or has_table or watched[1]) then return end
    local finder = origins.new(plan, lineage.new(plan))
+   for _, node in ipairs(watched) do finder:add_watched(node) end
    plan.case_doubts = {}
    for _, stage in ipairs(plan.stages) do
       if stage.node.column_types then
@@ -441,7 +463,20 @@ function M.needs_values(node)
    for _, origin in pairs(keys.inputs or {}) do
       if origin.is_open then return true end
    end
-   return M.converts(node) or keys.watcher ~= nil
+   return M.converts(node) or keys.watched ~= nil
+end
+
+---@param w table
+---@param node table
+---@param origin tidemill.KeyOrigin
+---@param key string code
+local function write_watch(w, node, origin, key)
+   if origin.watcher then
+      return w:add("%s(%s)", w:made("watch_keys" .. node.id, node, origin.watcher, "watch"), key)
+   end
+   for i, part in ipairs(origin.parts) do
+      write_watch(w, node, part, ("(type(%s) == 'table' and %s[%d])"):format(key, key, i))
+   end
 end
 
 --- Write what a loop does with a key before it gives it to a stage.
@@ -451,11 +486,8 @@ end
 function M.write_conversion(w, node, input)
    local keys, place = node.key_types or {}, node.by_value and "value" or "key"
    if not w[place] then return end
-   if keys.inputs and keys.inputs[input] then
-      w[place] = write_call(w, node, input, w[place])
-   elseif keys.watcher then
-      w:add("%s(%s)", w:made("watch_keys" .. node.id, node, keys.watcher, "watch"), w[place])
-   end
+   if keys.inputs and keys.inputs[input] then w[place] = write_call(w, node, input, w[place]) end
+   if keys.watched then write_watch(w, node, keys.watched, w[place]) end
 end
 
 --- Write what a loop does with the key that it has got from a stage.

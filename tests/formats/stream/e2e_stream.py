@@ -8,7 +8,7 @@ import pytest
 import jobs
 import stepping
 from harness import check, check_equal
-from linked import T0, TIMED, Linked, advised_holds, last_rows, script
+from linked import FOLDER, T0, TIMED, Linked, advised_holds, last_rows, script
 
 # What a function can tell of a value.
 PROBE = """local function probe(v)
@@ -207,26 +207,64 @@ def test_the_loops_of_a_reader_are_compiled(place):
 
 
 UUID = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
-SPELLINGS = {
-    "uuid": (UUID, UUID.upper(), "UUIDs"), "dashes": (UUID, UUID.replace("-", ""), "UUIDs"),
-    "date": ("2024-05-01", "2024-05-01T00:00:00", "dates and times"),
-    "offset": ("2024-05-01T00:00:00.5", "2024-05-01T00:00:00.5+00:00", "dates and times"),
-    "mask": ("10.0.0.1", "10.0.0.1/32", "addresses"), "blank": ("a", "a ", "blanks"),
-    "list": ([1, UUID], [1, "{%s}" % UUID], "UUIDs"),
+OTHER = "local other = s:map_keys(function(_, v) return mill.copy(v).b end)\n"
+
+
+def warnings_at(place, tail, rows, holds="pairs changes columns", edition="tidemill.v2"):
+    """-> for each row, whether a run that reads only that row warns of a spelling"""
+    script(place, "reader", f'local s = job:{FOLDER[1] % f"holds = {holds!r}"}\n{tail}:to_files("out")',
+           edition=edition)
+    said = []
+    for number, (key, value) in enumerate(rows):
+        line = {"stream": 1, "holds": holds, "key": key, "value": {"b": value}}
+        place.write(f"mid/{number}.json", json.dumps(line) + "\n")
+        said.append("byte for byte" in place.run("run", "--once", "reader.lua").exits(0).err)
+    return said
+
+
+@pytest.mark.gate("uuid")
+@pytest.mark.parametrize("plain,odd", [
+    (UUID, UUID.upper()), (UUID, UUID.replace("-", "")), ("2024-05-01", "2024-05-01T00:00:00"),
+    ("10.0.0.1", "10.0.0.1/32"), ("a", "a "), (1, 0.1), ([1, UUID], [1, "{%s}" % UUID]),
+], ids=["uuid", "dashes", "date", "mask", "blank", "fraction", "list"])
+def test_a_key_in_another_spelling_is_warned_of_after_a_restart_too(place, plain, odd):
+    check_equal(warnings_at(place, OTHER + "s:join(other)", [(plain, plain), (plain, odd)]),
+                [False, True], "the warnings")
+
+
+KEYS_OF = {
+    "union": (OTHER + "s:union(other):running():count()", True),
+    "one input": ('s:map_keys("b"):running():count()', True),
+    "part": ("s:map_keys(function(_, v) return { 1, v.b } end):running():count()", True),
+    "after a join": ("s:join(s):map_keys(function(_, v) return v.left.b end):running():count()", True),
+    "own key": ("s:join(s:running():count())", False),
+    "tostring": ("s:map_keys(function(_, v) return tostring(v.b) end):running():count()", False),
+    "other part": ("s:map_keys(function(_, v) return { v.a or 1, tostring(v.b) } end):running():count()",
+                   False),
 }
 
 
-@pytest.mark.gate("join-uuid")
-@pytest.mark.parametrize("name", SPELLINGS)
-@pytest.mark.parametrize("step", ["join(other)", "union(other):running():count()"], ids=["join", "union"])
-def test_keys_that_meet_in_other_spellings_are_warned_of(place, name, step):
-    left, right, warning = SPELLINGS[name]
-    cut = Linked(place, "events:map_to_pair(function(e) return mill.copy(e).a, e end):latest()",
-                 "local other = s:map_keys(function(_, e) return mill.copy(e).b end)\ns:" + step,
-                 "pairs changes")
-    cut.add({"a": left, "b": left})
-    cut.once("writer", "--keep-open").exits(0)
-    cut.once("reader", "--keep-open").exits(0).says_not("byte for byte")
-    cut.add({"a": left, "b": right})
-    cut.once("writer", "--keep-open").exits(0)
-    cut.once("reader", "--keep-open").exits(0).says(warning)
+@pytest.mark.parametrize("name", KEYS_OF)
+def test_the_keys_that_the_whole_job_would_convert_are_watched(place, name):
+    tail, is_watched = KEYS_OF[name]
+    check_equal(warnings_at(place, tail, [(UUID.upper(), UUID.upper())]), [is_watched], "the warnings")
+
+
+@pytest.mark.parametrize("holds,edition,is_watched", [
+    ("pairs changes columns", "tidemill", True), ("pairs changes", "tidemill.v2", False)])
+def test_only_columns_are_watched_in_either_edition(place, holds, edition, is_watched):
+    check_equal(warnings_at(place, OTHER + "s:join(other)", [(1, UUID.upper())], holds, edition),
+                [is_watched], "the warnings")
+
+
+def test_a_gap_is_no_end_of_the_input(place):
+    cut = Linked(place, TIMED + ':key_by("k")', 's:tumbling("1m"):count()', "pairs time")
+    for second in range(3):
+        cut.add({"k": "a", "t": T0 + 1000 * second})
+        cut.once("writer", "--keep-open").exits(0)
+    lost = sorted((place / "mid").glob("part-*"))[1]
+    lost.rename(place / "away")
+    cut.once("reader").exits(3).says("that are missing")
+    (place / "away").rename(lost)
+    cut.once("reader").exits(0)
+    check_equal([row[1] for row in cut.rows()], [3], "the counts")

@@ -30,6 +30,6 @@ it("gives the feeder each event_time", function()
 end)
 
 it("gives it each table, with or without a time", function()
-   assert.same({ "table: pairs changes", "table: pairs time changes" },
+   assert.same({ "table: pairs changes columns", "table: pairs time changes columns" },
       advice('shop:table("a"):print() shop:table("b"):event_time("t"):print()'))
 end)

@@ -17,6 +17,8 @@ for chain, text in pairs {
       "pairs time calendar=day zone=Europe/Oslo",
    ["lines:key_by(tostring):latest()"] = "pairs changes",
    ["lines:key_by(tostring):latest():values()"] = "records changes ids",
+   ['job:postgres { url = "postgres://h/d" }:table("t"):running():count()'] =
+      "pairs changes columns",
 } do
    it(text, function()
       assert.equal(text, text_of(chain))

@@ -19,6 +19,7 @@ local M = {}
 ---@field is_decimal boolean?
 ---@field is_open boolean? something else, which is no constant
 ---@field operands tidemill.KeyColumn[] of that, if the case of their letters may show in it
+---@field watcher function? the `key_watcher` of a node whose rows have it as it is
 
 local COMPUTES = { ["+"] = true, ["-"] = true, ["*"] = true, ["/"] = true, ["%"] = true }
 local MAKES_DECIMAL = { [decimals.make] = true, [decimals.round] = true }
@@ -111,6 +112,14 @@ function Finder:add_operands(found, term, seen)
    end
 end
 
+--- The `key_watcher` of the node whose row has a term as its key or its value, or in them.
+---@param term table
+---@return function?
+function Finder:watcher_of(term)
+   if self.watchers[term] then return self.watchers[term] end
+   return (term.op == "field" or term.op == "index") and self:watcher_of(term[1]) or nil
+end
+
 --- Add what a term can be to an origin.
 ---@param origin tidemill.KeyOrigin? by default a new one
 ---@param term table
@@ -127,7 +136,7 @@ function Finder:add(origin, term)
       elseif self:is_decimal(case) then
          origin.is_decimal = true
       elseif case.op ~= "constant" then
-         origin.is_open = true
+         origin.is_open, origin.watcher = true, origin.watcher or self:watcher_of(case)
          self:add_operands(origin.operands, case, {})
       end
    end
@@ -191,12 +200,21 @@ function Finder:may_have_decimals(node)
    return false
 end
 
+--- Note the terms of a node that has a `key_watcher`.
+---@param node table
+function Finder:add_watched(node)
+   local row = self.traced:trace(node).rows[1]
+   self.watchers[row.value] = node.key_watcher
+   if not node.keyed then return end
+   self.watchers[row.key], self.unique[row.key] = node.key_watcher, node.has_unique_keys
+end
+
 ---@param plan table
 ---@param traced table a lineage that has traced nothing yet
 ---@return table finder
 function M.new(plan, traced)
    local finder = setmetatable({ traced = traced, keys = {}, rows = {}, types = {}, may_mark = {},
-      mentions = {}, summary_of = summary.new_cache() }, Finder)
+      mentions = {}, watchers = {}, unique = {}, summary_of = summary.new_cache() }, Finder)
    for _, source in ipairs(plan.sources) do
       local record = traced:trace(source.node).rows[1].value
       finder.types[record] = source.node.options.types
@@ -236,6 +254,14 @@ function M.fact_of(column, facts_of)
    local fact = facts_of(column.node)[column.name]
    if not column.part then return fact end
    return type(fact) == "table" and fact[column.part] or nil
+end
+
+---@param origin tidemill.KeyOrigin
+---@return function? the watcher of the origin, or of one of its parts
+function M.watcher_in(origin)
+   local found = origin.watcher
+   for _, part in ipairs(origin.parts) do found = found or M.watcher_in(part) end
+   return found
 end
 
 ---@param origin tidemill.KeyOrigin

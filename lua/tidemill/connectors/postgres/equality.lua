@@ -328,7 +328,7 @@ end
 ---@return boolean
 function M.has_spellings(name)
    local has = read_types { [name] = true }
-   return (has.interval or has.collated) ~= nil
+   return (has.interval or has.collated or has.macaddr8) ~= nil
 end
 
 return M

@@ -2,6 +2,7 @@
 --- depends on it, so its script must say it before any line is read.
 local calendar = require "tidemill.operators.windows.calendar"
 local inference = require "tidemill.operators.changes.inference"
+local inputs = require "tidemill.api.inputs"
 local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
 local window_zones = require "tidemill.api.window_zones"
@@ -16,6 +17,7 @@ local M = {}
 ---@field may_be_filled boolean?
 ---@field for_ms number? the rows change: see operators/changes/inference.lua
 ---@field has_ids boolean? several changing rows may have one key and window
+---@field has_columns boolean? the values may be those of columns with types (keys.lua)
 
 local show = units.format_duration
 
@@ -42,6 +44,8 @@ function M.of(node)
       window = node.windowed and window_of(node) or nil, may_be_filled = node.may_be_filled,
       for_ms = changes and changes.for_ms,
       has_ids = changes and (changes.shares_keys or not node.keyed),
+      has_columns = (inputs.find(node, "column_types")[1] or inputs.find(node, "key_watcher")[1])
+         and true,
    }
 end
 
@@ -74,6 +78,7 @@ function M.text(holds)
    add(holds.may_be_filled and "filled")
    add(holds.for_ms and "changes" .. (holds.for_ms < math.huge and "=" .. show(holds.for_ms) or ""))
    add(holds.has_ids and "ids")
+   add(holds.has_columns and "columns")
    return table.concat(words, " ")
 end
 
@@ -139,6 +144,7 @@ function M.read(text)
       keyed = has "pairs", timed = has "time", windowed = window and true or has "windows",
       window = window and as_written(window), may_be_filled = has "filled", has_ids = has "ids",
       for_ms = words.changes == "" and math.huge or units.duration(words.changes or ""),
+      has_columns = has "columns",
    }
    if not is_possible(holds) or M.text(holds) ~= text then return nil end
    holds.window = window

@@ -1,58 +1,74 @@
---- Warns where keys of a stream meet others that a database would hold equal, although they are
---- spelt otherwise (engine/formats/stream/stream_keys.h).
-local abi = require "tidemill.abi"
+--- Warns of a key that a database may hold equal to one that is spelt otherwise. A stream has no
+--- types of columns, so its reader compares bytes.
+---
+--- Of two such keys, at most one is *plain*: a UUID in lower case with dashes, a date, an address
+--- without a mask. So each key is judged alone, and neither a restart nor a cluster hides a pair.
 local doubts = require "tidemill.api.doubts"
 local records = require "tidemill.values.records"
 local step_names = require "tidemill.api.step_names"
 
-local C, type = abi.C, type
-
-abi.ffi.cdef [[uint32_t mill_stream_spelling(const char *text, size_t size);
-   bool mill_doubt_differs(const char *topic, uint32_t form);]]
-
 local M = {}
 
-local SPELLINGS_OF_KIND, PADDED = 16, 4
-local PARTS_MAX = 8
+local type = type
+local BLANK, DASH, COLON = (" -:"):byte(1, 3)
+local UUID_DIGITS = "^" .. ("%x"):rep(32) .. "$"
 
-local KINDS = {
-   { "spell UUIDs in several ways", "Put mill.lower around them, and write all with dashes" },
-   { "spell dates and times in several ways", "Convert them with mill.time" },
-   { "spell addresses in several ways", 'Use mill.lower, and cut off "/32" and "/128"' },
-   { "may end with blanks", "Cut off the blanks" },
-}
+local TEXT_DOUBT = "a database may hold it equal to %s. If such keys can meet, %s; if not, put "
+   .. "tostring around the column"
+local UUID = TEXT_DOUBT:format("the UUID in lower case with dashes", "write them all so")
+local TIME = TEXT_DOUBT:format("a date, or a time in another zone", "convert them with mill.time")
+local ADDRESS = TEXT_DOUBT:format("the address without its mask", 'cut off "/32" and "/128"')
+local PADDED = TEXT_DOUBT:format("the text without its last blanks", "cut those off")
+local FRACTION = "a database compares fractions by the precision of their types. Round the keys"
 
----@param label string of the step
 ---@param text string
----@param spelling integer
----@param part integer of the key
-local function meet(label, text, spelling, part)
-   local kind = math.floor(spelling / SPELLINGS_OF_KIND)
-   local topic = ("%s: spellings %d of part %d"):format(label, kind, part)
-   if kind ~= PADDED and not C.mill_doubt_differs(topic, spelling) then return end
-   doubts.say(topic, ("%s: its keys %s, such as %s. A stream has no types of columns, so they are "
-      .. "compared byte for byte, and not as a database would. %s")
-      :format(label, KINDS[kind][1], records.json.encode(text), KINDS[kind][2]))
+---@return boolean
+local function is_odd_uuid(text)
+   if #text < 32 or #text > 41 then return false end
+   local is_grouped = #text == 36 and text:byte(9) == DASH and text:byte(24) == DASH
+   if is_grouped and text:lower() == text then return false end
+   return text:gsub("[-{}]", ""):find(UUID_DIGITS) ~= nil
 end
 
---- Makes the function that sees each key of a stage.
+---@param text string
+---@return boolean
+local function is_time(text)
+   return text:byte(14) == COLON and text:byte(5) == DASH and text:find("^%d+%-%d+%-%d+T") ~= nil
+end
+
+---@param text string
+---@return boolean
+local function has_full_mask(text)
+   return text:sub(-3) == "/32" and text:find("^%d+%.%d+%.%d+%.%d+/") ~= nil
+      or text:sub(-4) == "/128" and text:find("^%x*:[%x:.]+/") ~= nil
+end
+
+---@param key any
+---@return string|false one of the doubts above; false if the key is plain
+local function doubt_of(key)
+   if type(key) ~= "string" then return type(key) == "number" and key % 1 > 0 and FRACTION end
+   return key:byte(-1) == BLANK and PADDED or is_time(key) and TIME
+      or has_full_mask(key) and ADDRESS or is_odd_uuid(key) and UUID
+end
+
+--- Makes the function that sees a key of a stage, or a part of it.
 ---@param node table
 ---@return { watch: fun(key: any) }
 function M.make(_, node)
-   local label, met = ("%s: %s"):format(node.line, step_names.of(node)), {}
-   local function watch_part(text, part)
-      if type(text) ~= "string" then return end
-      local spelling = C.mill_stream_spelling(text, #text)
-      if spelling == 0 or met[spelling * PARTS_MAX + part] then return end
-      met[spelling * PARTS_MAX + part] = true
-      meet(label, text, spelling, part)
+   local label, said = ("%s: %s"):format(node.line, step_names.of(node)), {}
+   local function watch_one(key)
+      local doubt = doubt_of(key)
+      if not doubt or said[doubt] then return end
+      said[doubt] = true
+      doubts.say(label .. doubt, ("%s: its keys come from a column in another job, whose type does "
+         .. "not cross, so they are compared byte for byte. One is %s: %s")
+         :format(label, records.json.encode(key), doubt))
    end
-   return {
-      watch = function(key)
-         if type(key) ~= "table" then return watch_part(key, 1) end
-         for part = 1, math.min(#key, PARTS_MAX) do watch_part(key[part], part) end
-      end,
-   }
+   local function watch(key)
+      if type(key) ~= "table" then return watch_one(key) end
+      for i = 1, #key do watch(key[i]) end
+   end
+   return { watch = watch }
 end
 
 return M

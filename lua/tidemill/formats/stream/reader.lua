@@ -190,7 +190,8 @@ function M.follow(source, given)
       kind = "read_stream", stream_holds = holds, holds_text = given.holds, computes = given.holds,
       keyed = holds.keyed or holds.has_ids, windowed = holds.windowed, window = holds.window,
       may_be_filled = holds.may_be_filled, decodes = source.node,
-      key_watcher = stream_keys.make,
+      key_watcher = holds.has_columns and stream_keys.make,
+      has_unique_keys = holds.for_ms and not holds.has_ids,
       title = step_names.of(source.node) .. ' with format = "stream"',
       zone_problem = "the stream that brings the windows does not say their zone",
    }
