@@ -231,6 +231,17 @@ def test_the_feeder_warns_of_a_column_whose_values_have_several_spellings(place,
         check((f'"mail", whose {warning}' in said) == is_warned, "the job said {}", said)
 
 
+def test_a_citext_is_warned_of_in_a_key_of_several_columns_and_beside_a_stream(place):
+    db = Database("CREATE EXTENSION citext; CREATE TABLE t (id int, mail citext, PRIMARY KEY (id, mail));"
+                  "INSERT INTO t VALUES (1, 'Ann')")
+    rows = f'job:postgres {{ url = "{db.url()}", slot = "{db.slot}" }}:table("t")'
+    script(place, "job", rows + ':map_values("id"):to_files("mid", { format = "stream" })')
+    place.run("run", "--once", "job.lua").exits(0).says("in the table's key, whose case")
+    script(place, "job", 'job:file_stream("mid", { format = "stream", holds = "pairs changes columns" })'
+           f':map_keys(function(k) return k[2] end):join({rows}:map_keys("mail")):to_stdout()')
+    place.run("run", "--once", "--fresh", "job.lua").exits(0).says("the case of keys from another job")
+
+
 def test_a_cluster_warns_where_a_uuid_of_the_feeder_meets_a_text_in_capitals(place):
     job, one = Counting(place, broker.shared()), "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
     db = Database("CREATE TABLE u (id uuid PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, of text);"

@@ -380,7 +380,7 @@ static bool leave_out(struct source *base, const struct source_block *block, str
 
 static int prepare(struct source *base, struct error *e)
 {
-    return file_chain_check_unpacked(&of(base)->known.watch, &of(base)->plan, e);
+    return file_chain_check_epoch(&of(base)->known.watch, &of(base)->plan, e);
 }
 
 static int commit_into(struct source *base, struct store_batch *batch, struct error *e)

@@ -56,6 +56,7 @@ local M = {}
 ---@field inputs tidemill.KeyOrigin[]? by input, if they may need a conversion
 ---@field results tidemill.KeyOrigin? if they may be decimals
 ---@field distinct table<string, tidemill.KeyOrigin> values to convert, by their aggregates
+---@field distinct_watchers table<string, function?> likewise
 ---@field link_distinct function M.link_distinct, for the stage's own code
 ---@field rules tidemill.ColumnTypes?
 ---@field is_v2 boolean
@@ -93,10 +94,13 @@ end
 ---@param node table
 ---@return tidemill.KeyOrigin? of all keys of a stage, if some need a watcher
 local function find_watched(finder, node)
-   local items, all, is_own = key_items(finder, node), nil, true
-   for _, item in ipairs(items) do
+   local first = inputs_of.find(node, "key_watcher")[1]
+   if not first then return nil end
+   -- Two sources may have the same terms.
+   local all, is_own = nil, first.has_unique_keys and not inputs_of.find(node, "source")[2]
+   for _, item in ipairs(key_items(finder, node)) do
       all = finder:add(all, item.term)
-      is_own = is_own and finder.unique[item.term] and item.term == items[1].term
+      is_own = is_own and item.term == finder.traced:trace(first).rows[1].key
    end
    return not is_own and origins.watcher_in(all) and all or nil
 end
@@ -152,11 +156,14 @@ end
 ---@param keys tidemill.StageKeys
 ---@param read tidemill.KeyColumn[] gets the columns whose facts decide a conversion
 local function plan_distinct(plan, finder, node, keys, read)
+   local converts = keys.is_v2 and node.reads_changes
    for _, item in ipairs(finder.traced:trace(node).items) do
       local origin = origins.is_distinct(node, item) and finder:add(nil, item.term) or nil
       local columns, name = origins.columns_of { origin }, item.name or "value"
       local unconverted = origins.columns_of({ origin }, "operands")
-      if columns[1] and keys.is_v2 and node.reads_changes then
+      keys.distinct_watchers[name] = keys.distinct_watchers[name]
+         or converts and origins.watcher_in(origin)
+      if columns[1] and converts then
          keys.distinct[name] = finder:add(keys.distinct[name], item.term)
          keys.rules = columns[1].node.column_types
          origins.columns_of({ origin }, "columns", read)
@@ -172,7 +179,8 @@ end
 ---@param node table of a stage
 ---@param is_v2 boolean
 local function plan_stage(plan, finder, node, is_v2)
-   local keys = { is_v2 = is_v2, distinct = {}, link_distinct = M.link_distinct }
+   local keys = { is_v2 = is_v2, distinct = {}, distinct_watchers = {},
+      link_distinct = M.link_distinct }
    local inputs, read = find_inputs(finder, node), {}
    local columns = origins.columns_of(inputs)
    if columns[1] and not is_own_key(inputs) then
@@ -184,6 +192,7 @@ local function plan_stage(plan, finder, node, is_v2)
       letter_case.COMPUTED)
    plan_distinct(plan, finder, node, keys, read)
    node.key_types, keys.watched = keys, find_watched(finder, node)
+   letter_case.add(plan.case_doubts, node, keys.watched and columns or {}, letter_case.UNTYPED)
    if not is_v2 then return end
    keys.settings = { keys_by_value = true }
    if read[1] then
@@ -400,11 +409,14 @@ end
 ---@return function? nil: they are no column
 function M.link_distinct(linker, node, name)
    local own = node.key_types.distinct[name or "value"]
-   if not own then return nil end
+   local watcher = node.key_types.distinct_watchers[name or "value"]
+   if not (own or watcher) then return nil end
+   local watch = watcher and watcher(linker, node).watch
    local find = following_facts(linker, function(of)
-      return make_converter(node, own, { own }, of)
+      return own and make_converter(node, own, { own }, of)
    end)
    return function(value)
+      if watch then watch(value) end
       local convert = find()
       if convert then return convert(value) end
       return value
@@ -486,8 +498,8 @@ end
 function M.write_conversion(w, node, input)
    local keys, place = node.key_types or {}, node.by_value and "value" or "key"
    if not w[place] then return end
-   if keys.inputs and keys.inputs[input] then w[place] = write_call(w, node, input, w[place]) end
    if keys.watched then write_watch(w, node, keys.watched, w[place]) end
+   if keys.inputs and keys.inputs[input] then w[place] = write_call(w, node, input, w[place]) end
 end
 
 --- Write what a loop does with the key that it has got from a stage.

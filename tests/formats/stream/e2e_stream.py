@@ -214,6 +214,7 @@ def warnings_at(place, tail, rows, holds="pairs changes columns", edition="tidem
     """-> for each row, whether a run that reads only that row warns of a spelling"""
     script(place, "reader", f'local s = job:{FOLDER[1] % f"holds = {holds!r}"}\n{tail}:to_files("out")',
            edition=edition)
+    (place / "more").mkdir()
     said = []
     for number, (key, value) in enumerate(rows):
         line = {"stream": 1, "holds": holds, "key": key, "value": {"b": value}}
@@ -225,8 +226,9 @@ def warnings_at(place, tail, rows, holds="pairs changes columns", edition="tidem
 @pytest.mark.gate("uuid")
 @pytest.mark.parametrize("plain,odd", [
     (UUID, UUID.upper()), (UUID, UUID.replace("-", "")), ("2024-05-01", "2024-05-01T00:00:00"),
-    ("10.0.0.1", "10.0.0.1/32"), ("a", "a "), (1, 0.1), ([1, UUID], [1, "{%s}" % UUID]),
-], ids=["uuid", "dashes", "date", "mask", "blank", "fraction", "list"])
+    ("10.0.0.1", "10.0.0.1/32"), ("a", "a "), (1, 0.1), (2**53 + 1, 2.0**53),
+    ([1, UUID], [1, "{%s}" % UUID]),
+], ids=["uuid", "dashes", "date", "mask", "blank", "fraction", "large", "list"])
 def test_a_key_in_another_spelling_is_warned_of_after_a_restart_too(place, plain, odd):
     check_equal(warnings_at(place, OTHER + "s:join(other)", [(plain, plain), (plain, odd)]),
                 [False, True], "the warnings")
@@ -237,6 +239,8 @@ KEYS_OF = {
     "one input": ('s:map_keys("b"):running():count()', True),
     "part": ("s:map_keys(function(_, v) return { 1, v.b } end):running():count()", True),
     "after a join": ("s:join(s):map_keys(function(_, v) return v.left.b end):running():count()", True),
+    "two streams": ('s:join(job:file_stream("more", { format = "stream", holds = "pairs changes" }))', True),
+    "distinct": ('s:map_keys(function() return 1 end):running():count_distinct("b")', True),
     "own key": ("s:join(s:running():count())", False),
     "tostring": ("s:map_keys(function(_, v) return tostring(v.b) end):running():count()", False),
     "other part": ("s:map_keys(function(_, v) return { v.a or 1, tostring(v.b) } end):running():count()",
@@ -257,14 +261,19 @@ def test_only_columns_are_watched_in_either_edition(place, holds, edition, is_wa
                 [is_watched], "the warnings")
 
 
-def test_a_gap_is_no_end_of_the_input(place):
-    cut = Linked(place, TIMED + ':key_by("k")', 's:tumbling("1m"):count()', "pairs time")
+@pytest.mark.parametrize("index,size,options", [(1, None, ""), (2, 0, ""), (2, 30, 'compress = "gzip"')],
+                         ids=["missing", "empty", "damaged"])
+def test_a_file_that_is_not_read_is_no_end_of_the_input(place, index, size, options):
+    link = (f'to_files("mid", {{ format = "stream", {options} }})', FOLDER[1])
+    cut = Linked(place, TIMED + ':key_by("k")', 's:tumbling("1m"):count()', "pairs time", link=link)
     for second in range(3):
         cut.add({"k": "a", "t": T0 + 1000 * second})
         cut.once("writer", "--keep-open").exits(0)
-    lost = sorted((place / "mid").glob("part-*"))[1]
+    lost = sorted((place / "mid").glob("part-*"))[index]
     lost.rename(place / "away")
-    cut.once("reader").exits(3).says("that are missing")
+    if size is not None:
+        lost.write_bytes((place / "away").read_bytes()[:size])
+    cut.once("reader").exits(3).says("that are missing" if size is None else "is empty, damaged")
     (place / "away").rename(lost)
     cut.once("reader").exits(0)
     check_equal([row[1] for row in cut.rows()], [3], "the counts")

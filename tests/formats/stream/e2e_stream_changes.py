@@ -150,17 +150,19 @@ def test_a_file_that_comes_back_too_late_is_refused(place):
     check_equal(cut.rows(), [0, 2, 3], "the rows")
 
 
+@pytest.mark.parametrize("index", [0, 1])
 @pytest.mark.parametrize("options,size", [("", 0), ('compress = "gzip"', 30)])
-def test_a_damaged_file_stops_the_reader(place, options, size):
+def test_a_damaged_file_stops_the_reader(place, options, size, index):
     link = (f'to_files("mid", {{ format = "stream", {options} }})', FOLDER[1])
     cut = Linked(place, "events", 's:map("id")', "records", link=link)
     for n in range(3):
         write(cut, ticket(n))
-    second = parts(place)[1]
-    whole = second.read_bytes()
-    second.write_bytes(whole[:size])
-    cut.once("reader").exits(3)
-    second.write_bytes(whole)
+    damaged = parts(place)[index]
+    whole = damaged.read_bytes()
+    damaged.write_bytes(whole[:size])
+    for words in [], ["--accept-loss", "mid"]:
+        cut.once("reader", *words).exits(3).says(damaged.name)
+    damaged.write_bytes(whole)
     cut.once("reader").exits(0)
     check_equal(cut.rows(), [0, 1, 2], "the rows")
 

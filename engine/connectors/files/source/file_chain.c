@@ -16,6 +16,7 @@ struct link {
 struct predecessor {
     struct link link; /* its number is 0 if there is no such file */
     bool is_through;
+    const struct known_file *unread; /* a file before that is there, but was not read; or NULL */
 };
 
 static bool read_link(const char *name, struct link *l)
@@ -40,7 +41,13 @@ static struct predecessor find_predecessor(const struct file_registry *r,
     struct predecessor found = {0};
     for (const struct known_file *f = file; f > r->files;) {
         struct predecessor one = {.is_through = is_through(plan, --f)};
-        if (!(one.is_through || f->offset > 0) || !read_link(f->name, &one.link)) {
+        if (!read_link(f->name, &one.link)) {
+            continue;
+        }
+        if (!one.is_through && f->is_listed && one.link.number < own->number) {
+            return (struct predecessor){.unread = f};
+        }
+        if (!one.is_through && f->offset == 0) {
             continue;
         }
         bool is_other = found.link.number > 0 && strcmp(one.link.store8, found.link.store8) != 0;
@@ -74,6 +81,18 @@ static int refuse_unless_accepted(const struct file_watch *w, const struct file_
                      fault, advice, folder);
 }
 
+/* --accept-loss does not pass over such a file. It may become readable, and its rows would then
+ * replace newer ones. */
+static int refuse_unread(const struct file_watch *w, const struct known_file *f, struct error *e)
+{
+    OWNED char *path = file_watch_path(w, f);
+    return error_set(
+        e, MILL_EREFUSED,
+        "%s is empty, damaged or cannot be opened, and the stream cannot go on without "
+        "it. Put a readable copy back, or delete it to give its rows up",
+        path);
+}
+
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e)
 {
     const struct file_range *range = file_plan_current(plan);
@@ -86,6 +105,9 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
         return 0;
     }
     struct predecessor before = find_predecessor(&w->registry, plan, file, &own);
+    if (before.unread != NULL) {
+        return refuse_unread(w, before.unread, e);
+    }
     uint64_t last = before.link.number;
     if (last > 0 && strcmp(before.link.store8, own.store8) != 0) {
         const char *fault = "is from a writer that has started over, so rows may count twice";
@@ -100,8 +122,7 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
         return 0;
     }
     OWNED char *fault =
-        text_format("follows files that are missing or cannot be read, of the numbers from %" PRIu64
-                    " to %" PRIu64,
+        text_format("follows files that are missing, of the numbers from %" PRIu64 " to %" PRIu64,
                     last + (before.is_through || last == 0), own.after);
     if (last == 0) { /* a new reader begins with what is left */
         warn_of_gap(range, fault, "");
@@ -110,24 +131,48 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
     return refuse_unless_accepted(w, range, fault, "Put them back", e);
 }
 
-int file_chain_check_unpacked(struct file_watch *w, const struct file_plan *plan, struct error *e)
+/* Only unpacking shows the damage, and by then the next file may have been begun. */
+static const struct known_file *find_passed_over(struct file_watch *w, const struct file_plan *plan)
 {
-    const struct file_range *damaged = NULL;
-    for (uint32_t i = 0; w->is_chain && i < plan->count; i++) {
-        const struct file_range *range = &plan->ranges[i];
-        if (range->at == range->start) {
+    const struct known_file *damaged = NULL;
+    for (const struct file_range *r = plan->ranges; r < plan->ranges + plan->count; r++) {
+        if (r->at == r->start) {
             continue;
         }
         if (damaged != NULL) {
-            OWNED char *fault = text_format("follows %s, which cannot be unpacked", damaged->path);
-            return refuse_unless_accepted(w, range, fault, "Put a whole copy back", e);
+            return damaged;
         }
-        const struct known_file *f = file_registry_find(&w->registry, range->serial);
+        const struct known_file *f = file_registry_find(&w->registry, r->serial);
         struct link own;
-        bool is_left = range->is_packed && f->next_packed_size < range->limit;
-        damaged = is_left && read_link(f->name, &own) ? range : NULL;
+        bool is_left = r->is_packed && f->next_packed_size < r->limit;
+        damaged = is_left && read_link(f->name, &own) ? f : NULL;
     }
-    return 0;
+    return NULL;
+}
+
+/* No file follows the last one, to notice that it was not read. */
+static const struct known_file *find_unreadable_end(const struct file_registry *r)
+{
+    for (uint32_t i = r->count; i-- > 0;) {
+        const struct known_file *f = &r->files[i];
+        struct link own;
+        if (f->is_listed && read_link(f->name, &own)) {
+            bool is_empty = f->size == 0 && (f->flags & FILE_NEVER) == 0;
+            return is_empty || (known_file_left(f) > 0 && (f->is_blocked || f->is_stuck)) ? f
+                                                                                          : NULL;
+        }
+    }
+    return NULL;
+}
+
+int file_chain_check_epoch(struct file_watch *w, const struct file_plan *plan, struct error *e)
+{
+    if (!w->is_chain) {
+        return 0;
+    }
+    const struct known_file *unread = find_passed_over(w, plan);
+    unread = unread == NULL && w->once ? find_unreadable_end(&w->registry) : unread;
+    return unread == NULL ? 0 : refuse_unread(w, unread, e);
 }
 
 int file_chain_accept_loss(struct file_watch *w, const struct override *c)

@@ -14,9 +14,10 @@
  *  @return 0, or MILL_EREFUSED */
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e);
 
-/** Before the commit: check that no file was read after a packed one that is damaged.
+/** Before the commit: check that no file was read after a packed one that is damaged. With --once,
+ *  which closes the windows, the last file must be readable too.
  *  @return 0, or MILL_EREFUSED */
-int file_chain_check_unpacked(struct file_watch *w, const struct file_plan *plan, struct error *e);
+int file_chain_check_epoch(struct file_watch *w, const struct file_plan *plan, struct error *e);
 
 /** --accept-loss, before the first listing. @return as source_apply_override */
 int file_chain_accept_loss(struct file_watch *w, const struct override *c);

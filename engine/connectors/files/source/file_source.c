@@ -451,7 +451,7 @@ static void block_done(struct source *base, const struct source_block *block,
 
 static int prepare(struct source *base, struct error *e)
 {
-    return file_chain_check_unpacked(&of(base)->watch, &of(base)->plan, e);
+    return file_chain_check_epoch(&of(base)->watch, &of(base)->plan, e);
 }
 
 static int commit_into(struct source *base, struct store_batch *batch, struct error *e)

@@ -18,10 +18,14 @@ local KEY_ADVICE = ", whose case the table ignores, but this step does not. Put 
 --- Each gets the column, and how a function reads it.
 M.COMPUTED = "its key is computed from the column %s" .. KEY_ADVICE
 M.COUNTED = "it counts the distinct values of the column %s" .. KEY_ADVICE
+M.UNTYPED = "it ignores the case of keys from another job, since they meet the column %s. A "
+   .. "database would not, if they are of the type text. Put mill.lower around them, or tostring "
+   .. "around the column if the case should matter"
 local PASSED_ON = "it passes on the column %s, whose case the table ignores, but the next job does "
    .. "not. Put mill.lower around it, or tostring if the case should matter"
 local PASSED_SPELLINGS = "it passes on the column %s, whose equal values have several spellings, "
-   .. "which are different keys in the next job. Make them one here, or put tostring around it"
+   .. "which are different keys in the next job. If it is no key there, put tostring around it, "
+   .. "or leave it out. Else map it to one spelling, such as a number"
 local COMPARED = "it compares the column %s byte for byte, but the table ignores its case. Write "
    .. "mill.lower(%s), with the other side in lower case too; or tostring if the case should matter"
 
@@ -176,12 +180,15 @@ end
 ---@param facts_of fun(node: table): table
 local function warn(one, column, facts_of)
    local fact = origins.fact_of(column, facts_of)
+   for part = 1, type(fact) == "table" and one.text == PASSED_ON and #fact or 0 do
+      warn(one, { node = column.node, name = column.name, part = part }, facts_of)
+   end
    if type(fact) ~= "string" then return end
    local ignores_case, is_list = column.node.column_types.ignores_case(fact)
    local format = ignores_case and one.text or of_spellings(one, column, fact)
    if not format then return end
    local label, name = ("%s: %s"):format(one.node.line, step_names.of(one.node)), column.name:sub(2)
-   local shown, read = "that is the table's key", "key"
+   local shown, read = column.part and "that is in the table's key" or "that is the table's key", "key"
    if column.name ~= "#" then
       shown, read = ("%q"):format(name), (name:find(NAME) and "row.%s" or "row[%q]"):format(name)
    end

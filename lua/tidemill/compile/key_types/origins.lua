@@ -205,8 +205,7 @@ end
 function Finder:add_watched(node)
    local row = self.traced:trace(node).rows[1]
    self.watchers[row.value] = node.key_watcher
-   if not node.keyed then return end
-   self.watchers[row.key], self.unique[row.key] = node.key_watcher, node.has_unique_keys
+   if node.keyed then self.watchers[row.key] = node.key_watcher end
 end
 
 ---@param plan table
@@ -214,7 +213,7 @@ end
 ---@return table finder
 function M.new(plan, traced)
    local finder = setmetatable({ traced = traced, keys = {}, rows = {}, types = {}, may_mark = {},
-      mentions = {}, watchers = {}, unique = {}, summary_of = summary.new_cache() }, Finder)
+      mentions = {}, watchers = {}, summary_of = summary.new_cache() }, Finder)
    for _, source in ipairs(plan.sources) do
       local record = traced:trace(source.node).rows[1].value
       finder.types[record] = source.node.options.types
@@ -256,9 +255,10 @@ function M.fact_of(column, facts_of)
    return type(fact) == "table" and fact[column.part] or nil
 end
 
----@param origin tidemill.KeyOrigin
+---@param origin tidemill.KeyOrigin?
 ---@return function? the watcher of the origin, or of one of its parts
 function M.watcher_in(origin)
+   if not origin then return nil end
    local found = origin.watcher
    for _, part in ipairs(origin.parts) do found = found or M.watcher_in(part) end
    return found

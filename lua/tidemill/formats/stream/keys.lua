@@ -14,12 +14,13 @@ local BLANK, DASH, COLON = (" -:"):byte(1, 3)
 local UUID_DIGITS = "^" .. ("%x"):rep(32) .. "$"
 
 local TEXT_DOUBT = "a database may hold it equal to %s. If such keys can meet, %s; if not, put "
-   .. "tostring around the column"
+   .. "tostring around the keys, on both sides of a join"
 local UUID = TEXT_DOUBT:format("the UUID in lower case with dashes", "write them all so")
-local TIME = TEXT_DOUBT:format("a date, or a time in another zone", "convert them with mill.time")
+local TIME = TEXT_DOUBT:format("a date, or a time in another zone",
+   "convert them with mill.time, and give it the server's zone")
 local ADDRESS = TEXT_DOUBT:format("the address without its mask", 'cut off "/32" and "/128"')
 local PADDED = TEXT_DOUBT:format("the text without its last blanks", "cut those off")
-local FRACTION = "a database compares fractions by the precision of their types. Round the keys"
+local FLOAT = "a database compares such numbers by the precision of their types. Round the keys"
 
 ---@param text string
 ---@return boolean
@@ -43,10 +44,15 @@ local function has_full_mask(text)
       or text:sub(-4) == "/128" and text:find("^%x*:[%x:.]+/") ~= nil
 end
 
+--- A whole number beyond 2^53 that is exact is no Lua number.
+---@param number number
+---@return boolean
+local function is_float(number) return number % 1 > 0 or math.abs(number) >= 2 ^ 53 end
+
 ---@param key any
 ---@return string|false one of the doubts above; false if the key is plain
 local function doubt_of(key)
-   if type(key) ~= "string" then return type(key) == "number" and key % 1 > 0 and FRACTION end
+   if type(key) ~= "string" then return type(key) == "number" and is_float(key) and FLOAT end
    return key:byte(-1) == BLANK and PADDED or is_time(key) and TIME
       or has_full_mask(key) and ADDRESS or is_odd_uuid(key) and UUID
 end
@@ -60,8 +66,8 @@ function M.make(_, node)
       local doubt = doubt_of(key)
       if not doubt or said[doubt] then return end
       said[doubt] = true
-      doubts.say(label .. doubt, ("%s: its keys come from a column in another job, whose type does "
-         .. "not cross, so they are compared byte for byte. One is %s: %s")
+      doubts.say(label .. doubt, ("%s: it compares a column from another job, whose type does not "
+         .. "cross, byte for byte. One key is %s: %s")
          :format(label, records.json.encode(key), doubt))
    end
    local function watch(key)
