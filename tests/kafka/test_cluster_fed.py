@@ -220,11 +220,13 @@ def test_a_cluster_keeps_others_off_its_topic_and_can_adopt_one_of_events(place)
     place.run("run", "--once", "other.lua").exits(3).says("another job")
 
 
-@pytest.mark.parametrize("kind,warning", [("citext", "case"), ("interval", "equal values")])
+@pytest.mark.parametrize("kind,warning", [("citext", "case"), ("interval", "equal values"),
+                                          ("real", "large values")])
 def test_the_feeder_warns_of_a_column_whose_values_have_several_spellings(place, kind, warning):
     db = Database(f"CREATE EXTENSION citext; CREATE TABLE t (id int PRIMARY KEY, mail {kind});"
-                  "INSERT INTO t VALUES (1, '1 day')")
-    for step, is_warned in ("", True), (":map_values(function(r) return mill.lower(r.mail) end)", False):
+                  "INSERT INTO t VALUES (1, '123456792')")
+    around = "tonumber" if kind == "real" else "mill.lower"
+    for step, is_warned in ("", True), (f":map_values(function(r) return {around}(r.mail) end)", False):
         script(place, "feeder", f"""job:postgres {{ url = "{db.url()}", slot = "{db.slot}" }}
             :table("t"){step}:to_files("mid", {{ format = "stream" }})""")
         said = place.run("run", "--once", "feeder.lua").exits(0).err

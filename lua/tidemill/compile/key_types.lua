@@ -24,6 +24,7 @@ local lineage = require "tidemill.compile.lineage"
 local misspelt = require "tidemill.compile.key_types.misspelt"
 local numbers = require "tidemill.values.numbers"
 local origins = require "tidemill.compile.key_types.origins"
+local passed_on = require "tidemill.compile.key_types.passed_on"
 local records = require "tidemill.values.records"
 local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
@@ -43,6 +44,7 @@ local M = {}
 ---@field is_decimal fun(name: string): boolean
 ---@field ignores_case fun(name: string): boolean, boolean and whether the type is a list
 ---@field has_spellings fun(name: string): boolean whether equal values differ in more than case
+---@field rounded_beyond fun(name: string): number? whole values above it reach the job rounded
 
 --- What a key, or a part of it, can be.
 ---@class tidemill.KeyType
@@ -162,7 +164,7 @@ local function plan_distinct(plan, finder, node, keys, read)
       local columns, name = origins.columns_of { origin }, item.name or "value"
       local unconverted = origins.columns_of({ origin }, "operands")
       keys.distinct_watchers[name] = keys.distinct_watchers[name]
-         or converts and origins.watcher_in(origin)
+         or origins.watcher_in(converts and origin or nil)
       if columns[1] and converts then
          keys.distinct[name] = finder:add(keys.distinct[name], item.term)
          keys.rules = columns[1].node.column_types
@@ -218,6 +220,13 @@ local function plan_deletions(plan)
    end
 end
 
+---@param plan table with a table
+---@param finder table
+local function plan_doubts(plan, finder)
+   letter_case.add_comparisons(plan.case_doubts, finder, plan)
+   for _, output in ipairs(plan.outputs) do passed_on.plan(finder, output.node) end
+end
+
 ---@param plan table
 ---@return table[] the nodes with a `key_watcher` before any stage
 local function find_watched_nodes(plan)
@@ -246,7 +255,7 @@ function M.plan(plan, job)
          plan_stage(plan, finder, stage.node, is_v2)
       end
    end
-   if has_table then letter_case.add_comparisons(plan.case_doubts, finder, plan) end
+   if has_table then plan_doubts(plan, finder) end
 end
 
 --- Add a stage's settings about its keys.
@@ -402,6 +411,13 @@ local function link_doubts(linker)
    return { warn = following_facts(linker, warn_of_columns) }
 end
 
+---@param linker table
+---@param node table with `passed_columns`
+---@return table made
+local function link_passed(linker, node)
+   return { passed = following_facts(linker, function(of) return passed_on.check(node, of) end) }
+end
+
 --- Make the function that makes the equal values of a `distinct` the same.
 ---@param linker table
 ---@param node table
@@ -428,7 +444,7 @@ end
 --- Write the code that calls a function which follows the facts, before the loop.
 ---@param w table
 ---@param node table
----@param make function `link` or `link_doubts`
+---@param make function such as `link`
 ---@param field string|integer of what it makes
 ---@return string variable with the function's result
 local function write_before(w, node, make, field)
@@ -506,6 +522,10 @@ end
 ---@param w table
 ---@param node table
 function M.write_restoration(w, node)
+   if node.passed_columns then
+      local watch = write_before(w, node, link_passed, "passed")
+      w:add("if %s then %s(%s, %s) end", watch, watch, w.key, w.value)
+   end
    if w.key and (node.key_types or {}).results then
       w.key = write_call(w, node, "restore", w.key)
    end

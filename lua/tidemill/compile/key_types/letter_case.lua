@@ -21,11 +21,6 @@ M.COUNTED = "it counts the distinct values of the column %s" .. KEY_ADVICE
 M.UNTYPED = "it ignores the case of keys from another job, since they meet the column %s. A "
    .. "database would not, if they are of the type text. Put mill.lower around them, or tostring "
    .. "around the column if the case should matter"
-local PASSED_ON = "it passes on the column %s, whose case the table ignores, but the next job does "
-   .. "not. Put mill.lower around it, or tostring if the case should matter"
-local PASSED_SPELLINGS = "it passes on the column %s, whose equal values have several spellings, "
-   .. "which are different keys in the next job. If it is no key there, put tostring around it, "
-   .. "or leave it out. Else map it to one spelling, such as a number"
 local COMPARED = "it compares the column %s byte for byte, but the table ignores its case. Write "
    .. "mill.lower(%s), with the other side in lower case too; or tostring if the case should matter"
 
@@ -123,22 +118,6 @@ local function compared_in_output(finder, node)
    return found
 end
 
---- Add the columns that an output with `feeds_job` writes.
----@param list tidemill.CaseDoubt[]
----@param finder table
----@param node table
-local function add_passed(list, finder, node)
-   local columns, seen = {}, {}
-   for _, row in ipairs(node.feeds_job and finder.traced:trace(node.input).rows or {}) do
-      if node.input.keyed then finder:add_operands(columns, row.key, seen) end
-      finder:add_operands(columns, row.value, seen)
-   end
-   for term, of_table in pairs(finder.rows) do
-      if seen[term] then table.insert(columns, { node = of_table, name = "*" }) end
-   end
-   M.add(list, node, columns, PASSED_ON)
-end
-
 --- Add the comparisons of columns in all functions of a plan.
 ---@param list tidemill.CaseDoubt[]
 ---@param finder table
@@ -152,7 +131,6 @@ function M.add_comparisons(list, finder, plan)
          finder:add_operands(columns, term, {})
       end
       M.add(list, output.node, columns, COMPARED)
-      add_passed(list, finder, output.node)
    end
    for _, node in ipairs((collections.reached(ends, inputs.of))) do
       local columns = {}
@@ -165,34 +143,18 @@ function M.add_comparisons(list, finder, plan)
    end
 end
 
----@param one tidemill.CaseDoubt
----@param column tidemill.KeyColumn
----@param fact string
----@return string? the warning, if equal values of the column go to another job in several spellings
-local function of_spellings(one, column, fact)
-   local is_so = one.text == PASSED_ON and column.node.column_types.has_spellings(fact)
-   return is_so and PASSED_SPELLINGS or nil
-end
-
 --- Later steps with the same key would say the same, so only comparisons are warned of by step.
 ---@param one tidemill.CaseDoubt
 ---@param column tidemill.KeyColumn
 ---@param facts_of fun(node: table): table
 local function warn(one, column, facts_of)
    local fact = origins.fact_of(column, facts_of)
-   for part = 1, type(fact) == "table" and one.text == PASSED_ON and #fact or 0 do
-      warn(one, { node = column.node, name = column.name, part = part }, facts_of)
-   end
-   if type(fact) ~= "string" then return end
    local ignores_case, is_list = column.node.column_types.ignores_case(fact)
-   local format = ignores_case and one.text or of_spellings(one, column, fact)
-   if not format then return end
+   if not ignores_case then return end
    local label, name = ("%s: %s"):format(one.node.line, step_names.of(one.node)), column.name:sub(2)
-   local shown, read = column.part and "that is in the table's key" or "that is the table's key", "key"
-   if column.name ~= "#" then
-      shown, read = ("%q"):format(name), (name:find(NAME) and "row.%s" or "row[%q]"):format(name)
-   end
-   local text = format:format(shown, read .. (is_list and "[i]" or ""))
+   local read = column.name == "#" and (column.part and ("key[%d]"):format(column.part) or "key")
+      or (name:find(NAME) and "row.%s" or "row[%q]"):format(name)
+   local text = one.text:format(origins.show(column), read .. (is_list and "[i]" or ""))
    doubts.say((one.text == COMPARED and label or column.node.line) .. text, label .. ": " .. text)
 end
 
@@ -200,11 +162,8 @@ end
 ---@param facts_of fun(node: table): table
 function M.warn(list, facts_of)
    for _, one in ipairs(list) do
-      local node = one.column.node
-      local all = one.column.name == "*" and facts_of(node) or {}
-      warn(one, one.column, facts_of)
-      for _, name in ipairs(collections.sorted_keys(all)) do
-         if name ~= "#" then warn(one, { node = node, name = name }, facts_of) end
+      for _, column in ipairs(origins.expand(one.column, facts_of)) do
+         warn(one, column, facts_of)
       end
    end
 end

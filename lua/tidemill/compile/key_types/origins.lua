@@ -1,4 +1,5 @@
 --- Follows the term of a key (terms.lua) back to the columns of tables, and to decimals.
+local collections = require "tidemill.values.collections"
 local columns = require "tidemill.compile.columns"
 local decimals = require "tidemill.values.decimals"
 local library = require "tidemill.analysis.library"
@@ -253,6 +254,27 @@ function M.fact_of(column, facts_of)
    local fact = facts_of(column.node)[column.name]
    if not column.part then return fact end
    return type(fact) == "table" and fact[column.part] or nil
+end
+
+--- The single columns with a known type that one stands for: it may be "*", or a key of several.
+---@param column tidemill.KeyColumn
+---@param facts_of fun(node: table): table
+---@return tidemill.KeyColumn[]
+function M.expand(column, facts_of)
+   local node, fact, found = column.node, M.fact_of(column, facts_of), {}
+   if type(fact) == "string" then return { column } end
+   for part in ipairs(fact or {}) do found[part] = { node = node, name = "#", part = part } end
+   for _, name in ipairs(collections.sorted_keys(column.name == "*" and facts_of(node) or {})) do
+      if name ~= "#" then found[#found + 1] = { node = node, name = name } end
+   end
+   return found
+end
+
+---@param column tidemill.KeyColumn
+---@return string what follows "the column" in a message
+function M.show(column)
+   if column.name ~= "#" then return ("%q"):format(column.name:sub(2)) end
+   return column.part and "that is in the table's key" or "that is the table's key"
 end
 
 ---@param origin tidemill.KeyOrigin?

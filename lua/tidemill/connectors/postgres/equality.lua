@@ -331,4 +331,8 @@ function M.has_spellings(name)
    return (has.interval or has.collated or has.macaddr8) ~= nil
 end
 
+---@param name string
+---@return number?
+function M.rounded_beyond(name) return name == "float4" and 2 ^ 24 or nil end
+
 return M
