@@ -292,3 +292,17 @@ def test_dates_that_meet_another_zone_are_warned_of(place):
     cut.once("writer").exits(0)
     cut.once("reader").exits(0).says_not("midnight")
     check(cut.rows()[0][2]["start_ms"] == T0 - 6 * 3600000, "the day is {}", cut.rows())
+
+
+def test_the_rest_of_a_file_that_comes_after_later_files_is_refused(place):
+    cut = Linked(place, "events", 's:map("id")', "records")
+    write(cut, ticket(0), ticket(1))
+    write(cut, ticket(2))
+    first = parts(place)[0]
+    lines = first.read_bytes().splitlines(keepends=True)
+    first.write_bytes(lines[0])
+    cut.once("reader").exits(0)
+    first.write_bytes(b"".join(lines))
+    cut.once("reader").exits(3).says("has grown")
+    cut.once("reader", "--accept-loss", "mid").exits(0).says("has grown")
+    check_equal(cut.rows(), [0, 2, 1], "the rows")

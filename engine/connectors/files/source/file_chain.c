@@ -93,16 +93,35 @@ static int refuse_unread(const struct file_watch *w, const struct known_file *f,
         path);
 }
 
+/* A file that was only partly copied looks whole if it ends with a line. */
+static bool is_overtaken(const struct file_registry *r, const struct known_file *file,
+                         const struct link *own)
+{
+    for (const struct known_file *f = file + 1; f < r->files + r->count; f++) {
+        struct link next;
+        if (read_link(f->name, &next)) {
+            return next.number > own->number && f->offset > 0;
+        }
+    }
+    return false;
+}
+
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e)
 {
     const struct file_range *range = file_plan_current(plan);
-    if (!w->is_chain || plan->is_rerun || range->at > 0) {
+    if (!w->is_chain || plan->is_rerun || range->at > range->start) {
         return 0;
     }
     const struct known_file *file = file_registry_find(&w->registry, range->serial);
     struct link own;
     if (!read_link(file->name, &own)) {
         return 0;
+    }
+    if (range->start > 0) {
+        const char *fault = "has grown after a later file was read";
+        return is_overtaken(&w->registry, file, &own)
+                   ? refuse_unless_accepted(w, range, fault, "Start with --fresh", e)
+                   : 0;
     }
     struct predecessor before = find_predecessor(&w->registry, plan, file, &own);
     if (before.unread != NULL) {
