@@ -21,7 +21,7 @@
 ---     follow     is called with the node whose rows the output gets, and the job's nodes
 ---     columns    if its target has columns: a tidemill.Columns (compile/columns.lua)
 ---     wants_time  the function of make_writer reads the row's event time (row_time.lua)
----     feeds_job  another job goes on with its rows
+---     passes_on  the node with whose rows another job goes on
 ---     explained  what `tidemill explain` adds to its kind
 ---     tells_of   the node of whose event time it tells its reader (engine/job/epoch/time_notes.h)
 ---     tells_loading  it also tells while the first rows of a table before it are coming

@@ -1,5 +1,5 @@
---- Warns of the columns that an output with `feeds_job` passes on, if the next job cannot see from
---- a value that the table compares it in its own way.
+--- Warns of the columns that an output gives to another job, if that job cannot see from a value
+--- that the table compares it in its own way. Such an output has `passes_on`: the node of the rows.
 local doubts = require "tidemill.api.doubts"
 local origins = require "tidemill.compile.key_types.origins"
 local step_names = require "tidemill.api.step_names"
@@ -22,9 +22,9 @@ local ROUNDED = "whose large values cross rounded, so the next job may not find 
 ---@param finder table of origins.lua
 ---@param output table node
 function M.plan(finder, output)
-   local columns, seen = {}, {}
-   for _, row in ipairs(output.feeds_job and finder.traced:trace(output.input).rows or {}) do
-      if output.input.keyed then finder:add_operands(columns, row.key, seen) end
+   local columns, seen, given = {}, {}, output.passes_on
+   for _, row in ipairs(given and finder.traced:trace(given).rows or {}) do
+      if given.keyed then finder:add_operands(columns, row.key, seen) end
       finder:add_operands(columns, row.value, seen)
    end
    for term, of_table in pairs(finder.rows) do

@@ -172,15 +172,18 @@ function M.envelope(what, checked)
    check_options(what, checked)
    local is_folder = what == "to_files"
    local holds ---@type tidemill.Holds
-   local envelope = { name = "stream" }
+   local envelope, given = { name = "stream" }, nil
    function envelope.writers(tools) return make_writers(holds, tools) end
-   function envelope.prepare(stream) return in_order(what, stream) end
+   function envelope.prepare(stream)
+      given = stream.node
+      return in_order(what, stream)
+   end
    function envelope.follow(node, input)
       holds = holds_of.of(input)
       if input.changes then check_changes(what, input) end
       function node.target_of() return target_of(holds) end
       node.wants_time, node.tells_of = holds.timed, holds.timed and input or nil
-      node.feeds_job, node.explained = true, ("holds = %q"):format(holds_of.text(holds))
+      node.passes_on, node.explained = given, ("holds = %q"):format(holds_of.text(holds))
       node.tells_loading = holds.for_ms and not holds.windowed
       node.settings.note_begins, node.settings.has_changes = beginning(holds), holds.for_ms and true
       node.settings.has_readers, node.settings.is_chain = true, is_folder

@@ -22,6 +22,10 @@ it("a type is warned of at once, and a real when it is large", function()
    assert.same({ '"mail"', '"size"' }, warned_of("", { 1, 1 }, { size = -2 ^ 25 }))
 end)
 
+it("the step that puts events in order hides no column", function()
+   assert.same({ '"mail"' }, warned_of(":updates()", { 1, 1 }, {}))
+end)
+
 it("a column that is not passed on is not", function()
    assert.same({ "that is in the table's key" },
       warned_of(':map_values("other")', { 1, 2 ^ 25 }, { size = 2 ^ 25 }))
