@@ -57,8 +57,7 @@ local M = {}
 ---@class tidemill.StageKeys
 ---@field inputs tidemill.KeyOrigin[]? by input, if they may need a conversion
 ---@field results tidemill.KeyOrigin? if they may be decimals
----@field distinct table<string, tidemill.KeyOrigin> values to convert, by their aggregates
----@field distinct_watchers table<string, function?> likewise
+---@field distinct table<string, tidemill.KeyOrigin> values to convert or watch, by aggregate
 ---@field link_distinct function M.link_distinct, for the stage's own code
 ---@field rules tidemill.ColumnTypes?
 ---@field is_v2 boolean
@@ -96,7 +95,7 @@ end
 ---@param node table
 ---@return tidemill.KeyOrigin? of all keys of a stage, if some need a watcher
 local function find_watched(finder, node)
-   local first = inputs_of.find(node, "key_watcher")[1]
+   local first = next(finder.watchers) and inputs_of.find(node, "key_watcher")[1]
    if not first then return nil end
    -- Two sources may have the same terms.
    local all, is_own = nil, first.has_unique_keys and not inputs_of.find(node, "source")[2]
@@ -163,10 +162,10 @@ local function plan_distinct(plan, finder, node, keys, read)
       local origin = origins.is_distinct(node, item) and finder:add(nil, item.term) or nil
       local columns, name = origins.columns_of { origin }, item.name or "value"
       local unconverted = origins.columns_of({ origin }, "operands")
-      keys.distinct_watchers[name] = keys.distinct_watchers[name]
-         or origins.watcher_in(converts and origin or nil)
-      if columns[1] and converts then
+      if converts and (columns[1] or origins.watcher_in(origin)) then
          keys.distinct[name] = finder:add(keys.distinct[name], item.term)
+      end
+      if converts and columns[1] then
          keys.rules = columns[1].node.column_types
          origins.columns_of({ origin }, "columns", read)
       else
@@ -181,8 +180,7 @@ end
 ---@param node table of a stage
 ---@param is_v2 boolean
 local function plan_stage(plan, finder, node, is_v2)
-   local keys = { is_v2 = is_v2, distinct = {}, distinct_watchers = {},
-      link_distinct = M.link_distinct }
+   local keys = { is_v2 = is_v2, distinct = {}, link_distinct = M.link_distinct }
    local inputs, read = find_inputs(finder, node), {}
    local columns = origins.columns_of(inputs)
    if columns[1] and not is_own_key(inputs) then
@@ -425,11 +423,11 @@ end
 ---@return function? nil: they are no column
 function M.link_distinct(linker, node, name)
    local own = node.key_types.distinct[name or "value"]
-   local watcher = node.key_types.distinct_watchers[name or "value"]
-   if not (own or watcher) then return nil end
+   if not own then return nil end
+   local watcher, has_columns = origins.watcher_in(own), origins.columns_of({ own })[1]
    local watch = watcher and watcher(linker, node).watch
    local find = following_facts(linker, function(of)
-      return own and make_converter(node, own, { own }, of)
+      return has_columns and make_converter(node, own, { own }, of)
    end)
    return function(value)
       if watch then watch(value) end
