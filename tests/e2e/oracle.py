@@ -10,7 +10,7 @@ import struct
 
 from harness import Wrong, check, check_equal
 
-PART_NAME = re.compile(r"^part-([0-9a-f]{8})-(\d{10})-(\d{4})\.(?:after\d+\.)?(json|txt)$")
+PART_NAME = re.compile(r"^part-([0-9a-f]{8})-(\d{10})-(\d{4})\.(?:after\d+\.size\d+\.)?(json|txt)$")
 
 
 # --- what must come out ---------------------------------------------------------------------------

@@ -130,7 +130,8 @@ struct sending {
     struct mark begun;
     bool is_resumed; /* the next file may be in the bucket already */
     uint64_t index;  /* of the file that is being made */
-    char *key;       /* of the same file */
+    char *stem;      /* its key, up to the extension */
+    const char *extension;
     struct buffer held;
     const char *path; /* holds the file if it is too large for memory */
     struct disk_file file;
@@ -143,9 +144,10 @@ static int begin_file(struct file_sink *sink, const struct converted_file *file,
     struct sending *s = (struct sending *)sink;
     char name[PART_NAME_MAX];
     target_part_name(&s->names, s->begun.epoch, file->number, "", name);
-    memory_free(s->key);
-    s->key = text_format("%s%.*s-%08" PRIx32 ".%s", file->folder, (int)strlen(name) - 1, name,
-                         (uint32_t)s->begun.id, file->extension);
+    memory_free(s->stem);
+    s->stem = text_format("%s%.*s-%08" PRIx32, file->folder, (int)strlen(name) - 1, name,
+                          (uint32_t)s->begun.id);
+    s->extension = file->extension;
     s->size = 0;
     buffer_clear(&s->held);
     return 0;
@@ -190,23 +192,26 @@ static int put_held(const struct sending *s, const struct s3_write *write, struc
 static int send_file(struct sending *s, struct error *e)
 {
     struct s3_folder *f = s->folder;
+    bool is_large = s->size > 0;
+    OWNED char *extension =
+        target_linked_extension(&s->names, s->extension, is_large ? s->size : s->held.size);
+    OWNED char *key = text_format("%s.%s", s->stem, extension);
     struct s3_object object;
-    int rc = s->is_resumed ? s3_head(f->client, s->key, &object, e) : MILL_ENOENT;
+    int rc = s->is_resumed ? s3_head(f->client, key, &object, e) : MILL_ENOENT;
     if (rc != MILL_ENOENT) {
         return rc;
     }
-    bool is_large = s->size > 0;
     bool needs_mark = is_large || s->is_resumed || s->index % FILES_PER_MARK == 0;
     s->is_resumed = false;
-    rc = needs_mark ? write_mark(f, &s->begun, is_large ? s->key : "", e) : 0;
+    rc = needs_mark ? write_mark(f, &s->begun, is_large ? key : "", e) : 0;
     rc = rc == 0 && needs_mark ? mark_object_rest(&f->mark, f->client, e) : rc;
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_before_rename, e) : rc;
     if (rc != 0) {
         return rc;
     }
-    struct s3_write write = {.key = s->key, .if_absent = true};
+    struct s3_write write = {.key = key, .if_absent = true};
     rc = is_large ? s3_upload(f->client, &write, s->disk, s->path, e) : put_held(s, &write, e);
-    f->upload = is_large && rc != 0 ? memory_text(s->key) : NULL;
+    f->upload = is_large && rc != 0 ? memory_text(key) : NULL;
     return rc == 0 || rc == S3_UNMET ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
 }
 
@@ -272,7 +277,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     s.names.link = s.begun.link;
     int rc = spool_convert(p, &s.sink, e);
     target_deinit(&s.names);
-    memory_free(s.key);
+    memory_free(s.stem);
     buffer_deinit(&s.held);
     disk_close(s.disk, &s.file);
     (void)disk_remove(s.disk, path, NULL);

@@ -38,6 +38,22 @@ def test_a_reader_notices_an_object_that_was_deleted_unread(place):
     check_equal(cut.rows(), [0, 1, 2, 4], "the rows")
 
 
+@pytest.mark.parametrize("index", [0, 1])
+def test_a_reader_notices_an_object_that_was_cut_short(place, index):
+    bucket = Bucket()
+    cut, once = link_through(place, bucket)
+    for n in 0, 2:
+        cut.add({"n": n}, {"n": n + 1})
+        once("writer").exits(0)
+    key = bucket.keys("mid/part-")[index]
+    whole = bucket.get(key)
+    bucket.put(key, whole.splitlines(keepends=True)[0])
+    once("reader").exits(3).says(key)
+    bucket.put(key, whole)
+    once("reader").exits(0)
+    check_equal(cut.rows(), [0, 1, 2, 3], "the rows")
+
+
 @pytest.mark.parametrize("failpoint", ["commit_before_write", "commit_after_write",
                                        "file_output_before_rename", "file_output_after_rename",
                                        "publish_after"])

@@ -273,7 +273,7 @@ def test_a_file_that_is_not_read_is_no_end_of_the_input(place, index, size, opti
     lost.rename(place / "away")
     if size is not None:
         lost.write_bytes((place / "away").read_bytes()[:size])
-    cut.once("reader").exits(3).says("that are missing" if size is None else "is empty, damaged")
+    cut.once("reader").exits(3).says("that are missing" if size is None else "is incomplete, damaged")
     (place / "away").rename(lost)
     cut.once("reader").exits(0)
     check_equal([row[1] for row in cut.rows()], [3], "the counts")

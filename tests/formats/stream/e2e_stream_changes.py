@@ -1,6 +1,7 @@
 """A stream stays right while its jobs are reloaded, synced, repaired and restored."""
 import json
 import shutil
+import subprocess
 
 import pytest
 
@@ -294,15 +295,75 @@ def test_dates_that_meet_another_zone_are_warned_of(place):
     check(cut.rows()[0][2]["start_ms"] == T0 - 6 * 3600000, "the day is {}", cut.rows())
 
 
-def test_the_rest_of_a_file_that_comes_after_later_files_is_refused(place):
+def cut_short(path):
+    """Leaves a file's first line. -> all that it had"""
+    whole = path.read_bytes()
+    path.write_bytes(whole.splitlines(keepends=True)[0])
+    return whole
+
+
+@pytest.mark.parametrize("index", [0, 1])
+@pytest.mark.parametrize("options", ["", 'roll = "1h"'], ids=["plain", "rolled"])
+def test_a_file_that_was_cut_short_at_a_line_end_stops_the_reader(place, options, index):
+    link = (f'to_files("mid", {{ format = "stream", {options} }})', FOLDER[1])
+    cut = Linked(place, "events", 's:map("id")', "records", link=link)
+    write(cut, ticket(0), ticket(1))
+    write(cut, ticket(2), ticket(3))
+    short = parts(place)[index]
+    whole = cut_short(short)
+    for words in [], ["--accept-loss", "mid"]:
+        cut.once("reader", *words).exits(3).says(short.name)
+    short.write_bytes(whole)
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [0, 1, 2, 3], "the rows")
+
+
+def test_a_running_reader_waits_for_a_file_that_is_being_copied(place):
     cut = Linked(place, "events", 's:map("id")', "records")
     write(cut, ticket(0), ticket(1))
-    write(cut, ticket(2))
-    first = parts(place)[0]
-    lines = first.read_bytes().splitlines(keepends=True)
-    first.write_bytes(lines[0])
+    path = parts(place)[0]
+    whole = cut_short(path)
+    path.write_bytes(whole[:-5])
+    reader = stepping.start(place, "reader.lua")
+    reader.advance(20)
+    check_equal(cut.rows(), [], "the rows of a part")
+    path.write_bytes(whole)
+    reader.drain()
+    check_equal(cut.rows(), [0, 1], "the rows")
+    reader.stop().says(f"has {len(whole) - 5} bytes")
+
+
+@pytest.mark.parametrize("has_next", [False, True])
+def test_a_file_that_was_cut_where_the_reader_stands_stops_it(place, has_next):
+    cut = Linked(place, "events", 's:map("id")', "records", reading="max_records_per_batch = 1")
+    write(cut, ticket(0), ticket(1))
+    reader = stepping.start(place, "reader.lua")
+    reader.advance()
+    reader.stop()
+    cut_short(parts(place)[0])
+    if has_next:
+        write(cut, ticket(2))
+    cut.once("reader").exits(3).says(parts(place)[0].name)
+    check_equal(cut.rows(), [0], "the rows")
+
+
+def test_lines_that_were_added_to_a_file_are_not_read(place):
+    cut = Linked(place, "events", 's:map("id")', "records")
+    write(cut, ticket(0))
+    write(cut, ticket(1))
     cut.once("reader").exits(0)
-    first.write_bytes(b"".join(lines))
-    cut.once("reader").exits(3).says("has grown")
-    cut.once("reader", "--accept-loss", "mid").exits(0).says("has grown")
-    check_equal(cut.rows(), [0, 2, 1], "the rows")
+    first = parts(place)[0]
+    first.write_bytes(first.read_bytes() * 2)
+    cut.once("reader").exits(0).says(first.name)
+    check_equal(cut.rows(), [0, 1], "the rows")
+
+
+@pytest.mark.parametrize("options,tool", [("", "gzip"), ('compress = "gzip"', "gunzip")])
+def test_files_may_be_packed_or_unpacked_before_they_are_read(place, options, tool):
+    link = (f'to_files("mid", {{ format = "stream", {options} }})', FOLDER[1])
+    cut = Linked(place, "events", 's:map("id")', "records", link=link)
+    for n in range(3):
+        write(cut, ticket(n))
+    subprocess.run([tool, *parts(place)[:2]], check=True)
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [0, 1, 2], "the rows")

@@ -152,13 +152,19 @@ static int save_name(const struct remote_folder *f, const char *path, const char
 static int give_name(const struct remote_folder *f, const struct mark *mark, const char *path,
                      struct error *e)
 {
+    struct disk_entry file;
+    int rc = disk_stat(f->disk, path, &file, e);
+    if (rc != 0) {
+        return rc;
+    }
     char name[PART_NAME_MAX];
     OWNED_TARGET t = target_of(f->disk, f->folder, mark->store_id);
     t.link = mark->link;
-    target_part_name(&t, mark->epoch, 0, strrchr(path, '.') + 1, name);
+    OWNED char *extension = target_linked_extension(&t, strrchr(path, '.') + 1, file.size);
+    target_part_name(&t, mark->epoch, 0, extension, name);
     OWNED char *part = text_path(f->folder, name);
     OWNED char *taken = NULL;
-    int rc = take_free_name(f->disk, path, part, &taken, e);
+    rc = take_free_name(f->disk, path, part, &taken, e);
     rc = rc == 0 ? FAILPOINT_RESULT(file_output_after_rename, e) : rc;
     rc = rc == 0 ? save_name(f, path, taken, e) : rc;
     return rc == 0 ? disk_sync_folder(f->disk, f->hidden, e) : rc;

@@ -64,20 +64,28 @@ struct writing {
     uint64_t count; /* of files that are complete */
     struct disk_file file;
     uint64_t file_size;
+    const char *extension;
     struct disk_file list;
     uint64_t list_size;
 };
+
+static int add_to_list(struct writing *w, const char *text, struct error *e)
+{
+    int rc = disk_write(w->disk, &w->list, text, strlen(text), w->list_size, e);
+    w->list_size += strlen(text);
+    return rc;
+}
 
 static int begin_file(struct file_sink *sink, const struct converted_file *file, struct error *e)
 {
     struct writing *w = (struct writing *)sink;
     char name[PART_NAME_MAX];
-    target_part_name(w->staging->target, w->epoch, file->number, file->extension, name);
-    OWNED char *line = text_format("%s%s\n", file->folder, name);
+    target_part_name(w->staging->target, w->epoch, file->number, "", name);
+    OWNED char *stem = text_format("%s%s", file->folder, name);
     OWNED char *path = file_path(w->staging, w->count);
-    int rc = disk_write(w->disk, &w->list, line, strlen(line), w->list_size, e);
-    w->list_size += strlen(line);
+    int rc = add_to_list(w, stem, e);
     w->file_size = 0;
+    w->extension = file->extension;
     return rc == 0 ? disk_open(w->disk, path, DISK_CREATE, &w->file, e) : rc;
 }
 
@@ -93,7 +101,10 @@ static int write_file(struct file_sink *sink, struct slice bytes, struct error *
 static int end_file(struct file_sink *sink, struct error *e)
 {
     struct writing *w = (struct writing *)sink;
+    OWNED char *extension = target_linked_extension(w->staging->target, w->extension, w->file_size);
+    OWNED char *line_end = text_format("%s\n", extension);
     int rc = syncs_singly(w->disk, w->count++) ? disk_sync(w->disk, &w->file, e) : 0;
+    rc = rc == 0 ? add_to_list(w, line_end, e) : rc;
     disk_close(w->disk, &w->file);
     if (w->staging->old_parts != NULL) {
         old_parts_count(w->staging->old_parts, w->file_size);

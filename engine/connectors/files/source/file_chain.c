@@ -10,6 +10,7 @@ struct link {
     char store8[STORE8_BYTES + 1];
     uint64_t number;
     uint64_t after;
+    uint64_t bytes; /* 0: the name does not say */
 };
 
 /* The newest file that was begun before another. */
@@ -21,15 +22,23 @@ struct predecessor {
 
 static bool read_link(const char *name, struct link *l)
 {
-    return target_parse_part(name, l->store8, &l->number) && target_parse_link(name, &l->after);
+    return target_parse_part(name, l->store8, &l->number) &&
+           target_parse_link(name, &l->after, &l->bytes);
+}
+
+static bool has_wrong_size(const struct known_file *f, const struct link *own)
+{
+    return own->bytes > 0 ? f->size != own->bytes : f->size == 0;
 }
 
 /* A file that is left out on purpose counts as read. One whose inode a later file has got may be
  * retired. No part is empty. */
-static bool is_through(const struct file_plan *plan, const struct known_file *f)
+static bool is_through(const struct file_plan *plan, const struct known_file *f,
+                       const struct link *own)
 {
+    uint64_t size = own->bytes > 0 ? own->bytes : f->size;
     const struct file_range *range = file_plan_find(plan, f->serial);
-    return (f->size > 0 && known_file_read(f) >= f->size) || (f->flags & FILE_NEVER) != 0 ||
+    return (size > 0 && known_file_read(f) >= size) || (f->flags & FILE_NEVER) != 0 ||
            (range != NULL && range->at >= range->limit);
 }
 
@@ -40,10 +49,11 @@ static struct predecessor find_predecessor(const struct file_registry *r,
 {
     struct predecessor found = {0};
     for (const struct known_file *f = file; f > r->files;) {
-        struct predecessor one = {.is_through = is_through(plan, --f)};
-        if (!read_link(f->name, &one.link)) {
+        struct predecessor one = {0};
+        if (!read_link((--f)->name, &one.link)) {
             continue;
         }
+        one.is_through = is_through(plan, f, &one.link);
         if (!one.is_through && f->is_listed && one.link.number < own->number) {
             return (struct predecessor){.unread = f};
         }
@@ -88,40 +98,21 @@ static int refuse_unread(const struct file_watch *w, const struct known_file *f,
     OWNED char *path = file_watch_path(w, f);
     return error_set(
         e, MILL_EREFUSED,
-        "%s is empty, damaged or cannot be opened, and the stream cannot go on without "
+        "%s is incomplete, damaged or cannot be opened, and the stream cannot go on without "
         "it. Put a readable copy back, or delete it to give its rows up",
         path);
-}
-
-/* A file that was only partly copied looks whole if it ends with a line. */
-static bool is_overtaken(const struct file_registry *r, const struct known_file *file,
-                         const struct link *own)
-{
-    for (const struct known_file *f = file + 1; f < r->files + r->count; f++) {
-        struct link next;
-        if (read_link(f->name, &next)) {
-            return next.number > own->number && f->offset > 0;
-        }
-    }
-    return false;
 }
 
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e)
 {
     const struct file_range *range = file_plan_current(plan);
-    if (!w->is_chain || plan->is_rerun || range->at > range->start) {
+    if (!w->is_chain || plan->is_rerun || range->at > 0) {
         return 0;
     }
     const struct known_file *file = file_registry_find(&w->registry, range->serial);
     struct link own;
     if (!read_link(file->name, &own)) {
         return 0;
-    }
-    if (range->start > 0) {
-        const char *fault = "has grown after a later file was read";
-        return is_overtaken(&w->registry, file, &own)
-                   ? refuse_unless_accepted(w, range, fault, "Start with --fresh", e)
-                   : 0;
     }
     struct predecessor before = find_predecessor(&w->registry, plan, file, &own);
     if (before.unread != NULL) {
@@ -176,9 +167,9 @@ static const struct known_file *find_unreadable_end(const struct file_registry *
         const struct known_file *f = &r->files[i];
         struct link own;
         if (f->is_listed && read_link(f->name, &own)) {
-            bool is_empty = f->size == 0 && (f->flags & FILE_NEVER) == 0;
-            return is_empty || (known_file_left(f) > 0 && (f->is_blocked || f->is_stuck)) ? f
-                                                                                          : NULL;
+            bool is_wrong = has_wrong_size(f, &own) && (f->flags & FILE_NEVER) == 0;
+            bool is_unreadable = known_file_left(f) > 0 && (f->is_blocked || f->is_stuck);
+            return is_wrong || is_unreadable ? f : NULL;
         }
     }
     return NULL;
@@ -215,6 +206,30 @@ void file_chain_take_listing(struct file_watch *w)
     if (w->accepts_loss && !w->was_listed) {
         w->accepted_serials = (uint64_t)r->source.next_serial + r->list->count;
     }
+}
+
+int file_chain_check_sizes(struct file_watch *w, struct error *e)
+{
+    if (!w->is_chain) {
+        return 0;
+    }
+    struct file_registry *r = &w->registry;
+    for (struct known_file *f = r->files; f < r->files + r->count; f++) {
+        struct link own;
+        if (known_file_left(f) == 0 || !read_link(f->name, &own) || !has_wrong_size(f, &own)) {
+            continue;
+        }
+        f->is_blocked = true;
+        if (f->is_still || w->once) {
+            OWNED char *path = file_watch_path(w, f);
+            doubts_note(path,
+                        "%s has %" PRIu64 " bytes, not the %" PRIu64
+                        " that were written. It is not read until a whole copy is back",
+                        path, f->size, own.bytes);
+        }
+    }
+    const struct known_file *end = w->once ? find_unreadable_end(r) : NULL;
+    return end == NULL ? 0 : refuse_unread(w, end, e);
 }
 
 char *file_chain_find_end(const struct file_list *list)

@@ -1,7 +1,8 @@
 /*
- * The files of another job's stream are a *chain*: each name says which file comes before it
- * (pipeline/output/files/target.h). A file is begun only after that one, so a file that was deleted
- * unread is noticed. The known files have all that this needs, so nothing more is stored.
+ * The files of another job's stream are a *chain*: each name gives the file's size, and the file
+ * before it (pipeline/output/files/target.h). A file is begun only after that one, so a file that
+ * was deleted unread or cut short is noticed. The known files have all that this needs, so nothing
+ * more is stored.
  *
  * Files with other names are not checked. Owner: one source.
  */
@@ -25,6 +26,10 @@ int file_chain_accept_loss(struct file_watch *w, const struct override *c);
 /** Keep unread files in the order of their names when an earlier file appears late. It may have
  *  been put back, or missed by a listing. Call this before file_registry_finish. */
 void file_chain_take_listing(struct file_watch *w);
+
+/** Block the files that do not have the size in their names: a copy may be under way. Call this
+ *  after file_registry_finish. @return 0; or with --once, MILL_EREFUSED if the last file is one */
+int file_chain_check_sizes(struct file_watch *w, struct error *e);
 
 /** Returns the name of a listing's last file of a chain, or "". @owns the caller */
 char *file_chain_find_end(const struct file_list *list);

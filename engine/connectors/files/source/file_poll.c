@@ -215,6 +215,7 @@ int file_poll_take(struct file_watch *w, const struct file_moment *when, struct 
         take_heads(w);
         file_copies_find(w);
         last_lines_hold(w);
+        rc = file_chain_check_sizes(w, e);
     }
     if (rc == 0 && w->once) {
         wait_for_last_lines(w, when->elapsed_us);

@@ -41,21 +41,40 @@ char *target_hidden_path(const struct target *t, const char *name)
     return text_path(t->hidden, name);
 }
 
-bool target_parse_link(const char *name, uint64_t *after)
+static bool is_compressed(const char *extension)
+{
+    return strchr(extension, '.') != NULL;
+}
+
+char *target_linked_extension(const struct target *t, const char *extension, uint64_t bytes)
+{
+    if (t->link.number == 0) {
+        return memory_text(extension);
+    }
+    return is_compressed(extension) ? text_format("after%" PRIu64 ".%s", t->link.after, extension)
+                                    : text_format("after%" PRIu64 ".size%" PRIu64 ".%s",
+                                                  t->link.after, bytes, extension);
+}
+
+bool target_parse_link(const char *name, uint64_t *after, uint64_t *bytes)
 {
     const char *link = strstr(name, ".after");
-    *after = link == NULL ? 0 : strtoull(link + strlen(".after"), NULL, 10);
-    return link != NULL;
+    if (link == NULL) {
+        return false;
+    }
+    char *rest = NULL;
+    *after = strtoull(link + strlen(".after"), &rest, 10);
+    uint64_t size =
+        text_starts_with(rest, ".size") ? strtoull(rest + strlen(".size"), &rest, 10) : 0;
+    *bytes = *rest == '.' && !is_compressed(rest + 1) ? size : 0;
+    return true;
 }
 
 void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, const char *extension,
                       char name[PART_NAME_MAX])
 {
-    bool is_linked = t->link.number > 0;
-    char link[32];
-    snprintf(link, sizeof link, "after%" PRIu64 ".", t->link.after);
-    snprintf(name, PART_NAME_MAX, "part-%s-%010" PRIu64 "-%04" PRIu32 ".%s%s", t->store8,
-             is_linked ? t->link.number : epoch, seq, is_linked ? link : "", extension);
+    snprintf(name, PART_NAME_MAX, "part-%s-%010" PRIu64 "-%04" PRIu32 ".%s", t->store8,
+             t->link.number > 0 ? t->link.number : epoch, seq, extension);
 }
 
 bool target_parse_part(const char *name, char store8[STORE8_BYTES + 1], uint64_t *epoch)

@@ -99,11 +99,19 @@ int target_clean_up(struct target *t, target_keep_fn keep, void *context, struct
 /** Path of a file in the hidden folder. @owns the caller */
 char *target_hidden_path(const struct target *t, const char *name);
 
-/** @return false: the name has no link */
-bool target_parse_link(const char *name, uint64_t *after);
+/**
+ * The next part's extension, with the link if there is one: "after5.size120.json". A compressed
+ * file has a checksum instead of a size: "after5.json.gz".
+ * @owns the caller
+ */
+char *target_linked_extension(const struct target *t, const char *extension, uint64_t bytes);
+/**
+ * @param bytes  out: the file's right size; 0: the name has none, or the file was compressed since
+ * @return false: the name has no link
+ */
+bool target_parse_link(const char *name, uint64_t *after, uint64_t *bytes);
 
-/** part-<store8>-<epoch>-<seq>.<extension>; with a link,
- * part-<store8>-<number>-<seq>.after<after>.<extension> */
+/** part-<store8>-<epoch>-<seq>.<extension>. A link's number takes the place of the epoch. */
 void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, const char *extension,
                       char name[PART_NAME_MAX]);
 /** Parses a part file's name. @return false if the name is not that of a part file */

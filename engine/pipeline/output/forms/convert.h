@@ -14,7 +14,7 @@
 struct converted_file {
     const char *folder;    /**< "", or "day=2024-05-13/" */
     uint32_t number;       /**< tells the files of one folder apart */
-    const char *extension; /**< "csv.gz" */
+    const char *extension; /**< "csv.gz"; valid until the file has ended */
     struct slice head;     /**< the file's first bytes, before compression */
 };
 
