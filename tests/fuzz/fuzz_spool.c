@@ -26,6 +26,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct manifest m = {.rows = {(const char *)data, size}, .label = {"x", 1}};
     struct publication p = {.env = &(struct output_env){.data_folder = "."}, .manifest = &m};
     struct error e;
-    (void)spool_convert(&p, &(struct file_sink){begin_file, write_file, NULL}, &e);
+    (void)spool_convert(&p, &(struct file_sink){.begin = begin_file, .write = write_file}, &e);
     return 0;
 }

@@ -263,7 +263,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     check(skipped == 0 && p->next == NULL);
     OWNED char *path = text_format("%s/spill/upload-%016" PRIx64, p->env->data_folder,
                                    hash_bytes(r->name, strlen(r->name)));
-    struct sending s = {.sink = {begin_file, write_file, end_file},
+    struct sending s = {.sink = {.begin = begin_file, .write = write_file, .end = end_file},
                         .folder = of(r),
                         .disk = p->env->disk,
                         .begun = remote_mark_after(r, p->manifest, 0),
@@ -275,6 +275,7 @@ static int send_rows(struct remote *r, const struct publication *p, uint64_t ski
     note_begun(s.folder, &s.begun, 0);
     s.names = target_of(s.disk, r->base.graph->target, p->env->store_id);
     s.names.link = s.begun.link;
+    s.sink.wants_one_file = s.begun.link.number > 0;
     int rc = spool_convert(p, &s.sink, e);
     target_deinit(&s.names);
     memory_free(s.stem);

@@ -54,7 +54,7 @@ static int publish(const struct publication *p, struct error *e)
 {
     if (slice_is(p->manifest->part, SPOOL)) {
         struct table_sink t = {
-            {begin_table, write_table, NULL}, p->env->sinks, p->manifest->label, 0};
+            {.begin = begin_table, .write = write_table}, p->env->sinks, p->manifest->label, 0};
         return spool_convert(p, &t.sink, e);
     }
     struct output_sinks sinks = p->env->sinks;

@@ -367,3 +367,22 @@ def test_files_may_be_packed_or_unpacked_before_they_are_read(place, options, to
     subprocess.run([tool, *parts(place)[:2]], check=True)
     cut.once("reader").exits(0)
     check_equal(cut.rows(), [0, 1, 2], "the rows")
+
+
+def test_a_reload_may_change_the_compression_of_a_file_that_has_not_rolled(place):
+    link = ('to_files("mid", { format = "stream", roll = "1h" })', FOLDER[1])
+    cut = Linked(place, "events", 's:map("id")', "records", link=link)
+    cut.add(ticket(0))
+    writer = stepping.start(place, "writer.lua")
+    writer.drain()
+    path = place / "writer.lua"
+    path.write_text(path.read_text().replace("roll =", 'compress = "gzip", roll ='))
+    reload = place.start("reload", "writer")
+    while reload.is_running():
+        writer.advance()
+    reload.wait().exits(0)
+    cut.add(ticket(1))
+    writer.drain()
+    writer.stop()
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [0, 1], "the rows")

@@ -115,7 +115,7 @@ static int end_file(struct file_sink *sink, struct error *e)
 int staging_write(const struct staging *s, const struct publication *p, uint64_t epoch,
                   struct error *e)
 {
-    struct writing w = {.sink = {begin_file, write_file, end_file},
+    struct writing w = {.sink = {begin_file, write_file, end_file, s->target->link.number > 0},
                         .staging = s,
                         .disk = s->target->disk,
                         .epoch = epoch,

@@ -236,13 +236,27 @@ static int end_form(struct conversion *c, struct error *e)
     return rc;
 }
 
+static bool is_of_lines(struct slice text)
+{
+    struct spool_form form;
+    return spool_read_form(text, &form) && !form.is_partitioned && !form.is_base64 &&
+           form.schema.size == 0;
+}
+
+static bool goes_on(const struct conversion *c, struct slice form)
+{
+    struct slice open = buffer_slice(&c->form);
+    return slice_equal(form, open) ||
+           (c->sink->wants_one_file && open.size > 0 && is_of_lines(open) && is_of_lines(form));
+}
+
 static int begin_section(struct conversion *c, struct slice line, struct error *e)
 {
     struct slice form;
     if (!spool_read_head(line, &c->section_bytes, &form)) {
         return damaged(c, e);
     }
-    if (slice_equal(form, buffer_slice(&c->form))) {
+    if (goes_on(c, form)) {
         return 0;
     }
     int rc = end_form(c, e);

@@ -26,7 +26,7 @@ static int note_bytes(struct file_sink *sink, struct slice bytes, struct error *
 /* @param files  NULL: the spool is damaged */
 static void assert_files(const char *spool, const char *files)
 {
-    struct notes n = {{note_file, note_bytes, NULL}, {.max = 1000}};
+    struct notes n = {{.begin = note_file, .write = note_bytes}, {.max = 1000}};
     struct manifest m = {.rows = {spool, strlen(spool)}, .label = {"x", 1}};
     struct publication p = {.env = &(struct output_env){.data_folder = "data"}, .manifest = &m};
     struct error e;
