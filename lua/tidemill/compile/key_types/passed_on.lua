@@ -2,7 +2,9 @@
 --- that the table compares it in its own way. Such an output has `passes_on`: the node of the rows.
 local doubts = require "tidemill.api.doubts"
 local origins = require "tidemill.compile.key_types.origins"
+local records = require "tidemill.values.records"
 local step_names = require "tidemill.api.step_names"
+local views = require "tidemill.values.views"
 
 local M = {}
 
@@ -54,6 +56,18 @@ local function reader_of(column)
    return function(key) return key end
 end
 
+---@param value any a number, or a list of such values
+---@param limit number
+---@return boolean
+local function is_beyond(value, limit)
+   if type(value) == "number" then return math.abs(value) > limit end
+   if views.is_view(value) then value = records.copy(value) end
+   for i = 1, type(value) == "table" and #value or 0 do
+      if is_beyond(value[i], limit) then return true end
+   end
+   return false
+end
+
 --- Makes the function that warns once of a value beyond a limit, and then calls another.
 ---@param output table
 ---@param column tidemill.KeyColumn
@@ -63,8 +77,7 @@ end
 local function watching(output, column, limit, next_watch)
    local read = reader_of(column)
    return function(key, row)
-      local value = read(key, row)
-      if type(value) == "number" and math.abs(value) > limit then
+      if limit < math.huge and is_beyond(read(key, row), limit) then
          limit = math.huge
          warn(output, column, ROUNDED)
       end

@@ -333,6 +333,6 @@ end
 
 ---@param name string
 ---@return number?
-function M.rounded_beyond(name) return name == "float4" and 2 ^ 24 or nil end
+function M.rounded_beyond(name) return name:find("^float4") and 2 ^ 24 or nil end
 
 return M

@@ -69,7 +69,7 @@ local function is_float(number) return number % 1 > 0 or math.abs(number) >= 2 ^
 local function doubt_of(key, said)
    if type(key) ~= "string" then return type(key) == "number" and is_float(key) and FLOAT end
    return key:byte(-1) == BLANK and PADDED or is_time(key) and TIME
-      or not said[ADDRESS] and has_full_mask(key) and ADDRESS
+      or has_full_mask(key) and ADDRESS
       or not said[UUID] and is_odd_uuid(key) and UUID
 end
 

@@ -3,7 +3,8 @@ local half = require "half"
 local passed_on = require "tidemill.compile.key_types.passed_on"
 
 local TABLE = 'job:postgres { url = "postgres://h/d" }:table("t")'
-local FACTS = { ["#"] = { "int4", "float4" }, [".mail"] = "citext AaBb", [".size"] = "float4" }
+local FACTS = { ["#"] = { "int4", "float4" }, [".mail"] = "citext AaBb", [".size"] = "float4",
+   [".sizes"] = "float4[]" }
 
 --- The columns that are warned of, for the types alone and then for a row.
 local function warned_of(steps, key, row)
@@ -20,6 +21,7 @@ end
 it("a type is warned of at once, and a real when it is large", function()
    assert.same({ '"mail"' }, warned_of("", { 2 ^ 30, 0.1 }, { size = 2 ^ 24 }))
    assert.same({ '"mail"', '"size"' }, warned_of("", { 1, 1 }, { size = -2 ^ 25 }))
+   assert.same({ '"mail"', '"sizes"' }, warned_of("", { 1, 1 }, { sizes = { { 1, 2 ^ 25 } } }))
 end)
 
 it("the step that puts events in order hides no column", function()
