@@ -192,15 +192,14 @@ static int put_held(const struct sending *s, const struct s3_write *write, struc
 static int send_file(struct sending *s, struct error *e)
 {
     struct s3_folder *f = s->folder;
-    bool is_large = s->size > 0;
-    OWNED char *extension =
-        target_linked_extension(&s->names, s->extension, is_large ? s->size : s->held.size);
+    OWNED char *extension = target_linked_extension(&s->names, s->extension, s->sink.plain_bytes);
     OWNED char *key = text_format("%s.%s", s->stem, extension);
     struct s3_object object;
     int rc = s->is_resumed ? s3_head(f->client, key, &object, e) : MILL_ENOENT;
     if (rc != MILL_ENOENT) {
         return rc;
     }
+    bool is_large = s->size > 0;
     bool needs_mark = is_large || s->is_resumed || s->index % FILES_PER_MARK == 0;
     s->is_resumed = false;
     rc = needs_mark ? write_mark(f, &s->begun, is_large ? key : "", e) : 0;

@@ -143,6 +143,8 @@ def test_a_file_that_comes_back_too_late_is_refused(place):
     second = parts(place)[1]
     second.rename(place / "away")
     cut.once("reader", "--accept-loss", "mid").exits(0)
+    subprocess.run(["gzip", "-k", parts(place)[0]], check=True)
+    cut.once("reader").exits(0)
     (place / "away").rename(second)
     cut.once("reader").exits(3).says("after a later file")
     second.unlink()
@@ -386,3 +388,54 @@ def test_a_reload_may_change_the_compression_of_a_file_that_has_not_rolled(place
     writer.stop()
     cut.once("reader").exits(0)
     check_equal(cut.rows(), [0, 1], "the rows")
+
+
+def three_files(place, options=""):
+    link = (f'to_files("mid", {{ format = "stream", {options} }})', FOLDER[1])
+    cut = Linked(place, "events", 's:map("id")', "records", link=link)
+    for n in 0, 2, 4:
+        write(cut, ticket(n), ticket(n + 1))
+    return cut
+
+
+@pytest.mark.parametrize("keeps_copy", [True, False])
+def test_a_file_is_not_read_again_after_its_copy(place, keeps_copy):
+    cut = three_files(place)
+    second = parts(place)[1]
+    whole = cut_short(second)
+    copy = second.with_suffix(".json.bak")
+    copy.write_bytes(whole)
+    cut.once("reader").exits(0)
+    second.write_bytes(whole)
+    if not keeps_copy:
+        copy.unlink()
+    cut.once("reader")
+    check_equal(cut.rows(), [*range(6)], "the rows")
+
+
+@pytest.mark.parametrize("index", [0, 2])
+@pytest.mark.parametrize("command", ["gzip -k $0", "gzip < $0 | head -c 30 > $0.gz", ": > $0"])
+def test_what_becomes_of_a_file_that_was_read_stops_no_reader(place, command, index):
+    cut = three_files(place)
+    cut.once("reader").exits(0)
+    subprocess.run(["sh", "-c", command, parts(place)[index]], check=True)
+    cut.once("reader").says_not("cannot go on")
+    write(cut, ticket(6))
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [*range(7)], "the rows")
+
+
+@pytest.mark.parametrize("index", [1, 2])
+@pytest.mark.parametrize("options,command", [
+    ("", "sed -i 2d $0; gzip $0"), ('compress = "gzip"', "gunzip $0; sed -i 2d ${0%.gz}"),
+    ('compress = "zstd"', "truncate -s 3 $0")])
+def test_a_file_that_was_cut_short_is_noticed_in_any_compression(place, options, command, index):
+    cut = three_files(place, options)
+    path = parts(place)[index]
+    whole = path.read_bytes()
+    subprocess.run(["sh", "-c", command, path], check=True)
+    cut.once("reader").exits(3).says("is incomplete")
+    parts(place)[index].unlink()
+    path.write_bytes(whole)
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [*range(6)], "the rows")

@@ -101,7 +101,8 @@ static int write_file(struct file_sink *sink, struct slice bytes, struct error *
 static int end_file(struct file_sink *sink, struct error *e)
 {
     struct writing *w = (struct writing *)sink;
-    OWNED char *extension = target_linked_extension(w->staging->target, w->extension, w->file_size);
+    OWNED char *extension =
+        target_linked_extension(w->staging->target, w->extension, sink->plain_bytes);
     OWNED char *line_end = text_format("%s\n", extension);
     int rc = syncs_singly(w->disk, w->count++) ? disk_sync(w->disk, &w->file, e) : 0;
     rc = rc == 0 ? add_to_list(w, line_end, e) : rc;
@@ -115,11 +116,12 @@ static int end_file(struct file_sink *sink, struct error *e)
 int staging_write(const struct staging *s, const struct publication *p, uint64_t epoch,
                   struct error *e)
 {
-    struct writing w = {.sink = {begin_file, write_file, end_file, s->target->link.number > 0},
-                        .staging = s,
-                        .disk = s->target->disk,
-                        .epoch = epoch,
-                        .file = {.fd = -1}};
+    struct writing w = {
+        .sink = {begin_file, write_file, end_file, .wants_one_file = s->target->link.number > 0},
+        .staging = s,
+        .disk = s->target->disk,
+        .epoch = epoch,
+        .file = {.fd = -1}};
     OWNED char *list = list_path(s);
     OWNED char *draft = text_format("%s.draft", s->prefix);
     int rc = disk_open(w.disk, draft, DISK_CREATE, &w.list, e);

@@ -10,7 +10,7 @@ struct link {
     char store8[STORE8_BYTES + 1];
     uint64_t number;
     uint64_t after;
-    uint64_t bytes; /* 0: the name does not say */
+    uint64_t bytes; /* before compression */
 };
 
 /* The newest file that was begun before another. */
@@ -26,20 +26,23 @@ static bool read_link(const char *name, struct link *l)
            target_parse_link(name, &l->after, &l->bytes);
 }
 
+/* The size of a file with another ending is known only when it is opened. */
 static bool has_wrong_size(const struct known_file *f, const struct link *own)
 {
-    return own->bytes > 0 ? f->size != own->bytes : f->size == 0;
+    return text_ends_with(f->name, ".json") ? f->size != own->bytes : f->size == 0;
 }
 
-/* A file that is left out on purpose counts as read. One whose inode a later file has got may be
- * retired. No part is empty. */
+/* A file that is left out on purpose counts as read. */
+static bool is_settled(const struct known_file *f, const struct link *own)
+{
+    return f->offset >= own->bytes || (f->flags & FILE_NEVER) != 0;
+}
+
 static bool is_through(const struct file_plan *plan, const struct known_file *f,
                        const struct link *own)
 {
-    uint64_t size = own->bytes > 0 ? own->bytes : f->size;
     const struct file_range *range = file_plan_find(plan, f->serial);
-    return (size > 0 && known_file_read(f) >= size) || (f->flags & FILE_NEVER) != 0 ||
-           (range != NULL && range->at >= range->limit);
+    return is_settled(f, own) || (range != NULL && range->at >= range->limit);
 }
 
 /* It is nearly always the known file before. */
@@ -62,7 +65,8 @@ static struct predecessor find_predecessor(const struct file_registry *r,
         }
         bool is_other = found.link.number > 0 && strcmp(one.link.store8, found.link.store8) != 0;
         found = one.link.number > found.link.number && !is_other ? one : found;
-        if (is_other || (found.is_through && found.link.number == own->after)) {
+        bool is_in_order = (f->flags & FILE_NEVER) == 0; /* a skipped copy may be of any file */
+        if (is_other || (is_in_order && found.is_through && found.link.number == own->after)) {
             break;
         }
     }
@@ -103,6 +107,20 @@ static int refuse_unread(const struct file_watch *w, const struct known_file *f,
         path);
 }
 
+/* A copy under another name may have been read while the file was incomplete. */
+static bool is_overtaken(const struct file_registry *r, const struct known_file *file,
+                         const struct link *own)
+{
+    for (const struct known_file *f = file + 1; f < r->files + r->count; f++) {
+        struct link next;
+        if (read_link(f->name, &next) && next.number >= own->number &&
+            (f->offset > 0 || next.number > own->number)) {
+            return f->offset > 0;
+        }
+    }
+    return false;
+}
+
 int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error *e)
 {
     const struct file_range *range = file_plan_current(plan);
@@ -114,6 +132,9 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
     if (!read_link(file->name, &own)) {
         return 0;
     }
+    if (!range->is_packed && range->limit != own.bytes) {
+        return refuse_unread(w, file, e);
+    }
     struct predecessor before = find_predecessor(&w->registry, plan, file, &own);
     if (before.unread != NULL) {
         return refuse_unread(w, before.unread, e);
@@ -123,9 +144,8 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
         const char *fault = "is from a writer that has started over, so rows may count twice";
         return refuse_unless_accepted(w, range, fault, "Start with --fresh", e);
     }
-    if (last >= own.number) {
-        OWNED char *fault =
-            text_format("comes after a later file was read, of number %" PRIu64, last);
+    if (last >= own.number || is_overtaken(&w->registry, file, &own)) {
+        const char *fault = "comes after a later file was read, or one of the same number";
         return refuse_unless_accepted(w, range, fault, "Delete it", e);
     }
     if (last >= own.after && (before.is_through || last == 0)) {
@@ -154,8 +174,7 @@ static const struct known_file *find_passed_over(struct file_watch *w, const str
         }
         const struct known_file *f = file_registry_find(&w->registry, r->serial);
         struct link own;
-        bool is_left = r->is_packed && f->next_packed_size < r->limit;
-        damaged = is_left && read_link(f->name, &own) ? f : NULL;
+        damaged = r->is_packed && read_link(f->name, &own) && f->next_offset < own.bytes ? f : NULL;
     }
     return NULL;
 }
@@ -167,9 +186,10 @@ static const struct known_file *find_unreadable_end(const struct file_registry *
         const struct known_file *f = &r->files[i];
         struct link own;
         if (f->is_listed && read_link(f->name, &own)) {
-            bool is_wrong = has_wrong_size(f, &own) && (f->flags & FILE_NEVER) == 0;
+            bool is_short = f->next_packed_size >= f->size && f->next_offset < own.bytes;
             bool is_unreadable = known_file_left(f) > 0 && (f->is_blocked || f->is_stuck);
-            return is_wrong || is_unreadable ? f : NULL;
+            bool is_lacking = has_wrong_size(f, &own) || is_short || is_unreadable;
+            return is_lacking && !is_settled(f, &own) ? f : NULL;
         }
     }
     return NULL;
@@ -208,24 +228,61 @@ void file_chain_take_listing(struct file_watch *w)
     }
 }
 
+static uint64_t find_last_read(const struct file_registry *r)
+{
+    for (uint32_t i = r->count; i-- > 0;) {
+        struct link own;
+        if (r->files[i].offset > 0 && read_link(r->files[i].name, &own)) {
+            return own.number;
+        }
+    }
+    return 0;
+}
+
+/* The file that was read must still be there. In a folder that was emptied, a writer from a backup
+ * can give other rows the same name. */
+static bool is_copy(const struct file_registry *r, const struct link *own)
+{
+    for (const struct known_file *f = r->files + r->count; f-- > r->files;) {
+        struct link other;
+        if (f->is_listed && f->offset == own->bytes && read_link(f->name, &other) &&
+            other.number == own->number && strcmp(other.store8, own->store8) == 0) {
+            return (f->flags & FILE_RETIRED) == 0;
+        }
+    }
+    return false;
+}
+
+static void block_incomplete(const struct file_watch *w, struct known_file *f,
+                             const struct link *own)
+{
+    f->is_blocked = true;
+    if (f->is_still || w->once) {
+        OWNED char *path = file_watch_path(w, f);
+        doubts_note(path,
+                    "%s has %" PRIu64 " bytes, not the %" PRIu64
+                    " that were written. It is not read until a whole copy is back",
+                    path, f->size, own->bytes);
+    }
+}
+
 int file_chain_check_sizes(struct file_watch *w, struct error *e)
 {
     if (!w->is_chain) {
         return 0;
     }
     struct file_registry *r = &w->registry;
+    uint64_t last = find_last_read(r);
     for (struct known_file *f = r->files; f < r->files + r->count; f++) {
         struct link own;
-        if (known_file_left(f) == 0 || !read_link(f->name, &own) || !has_wrong_size(f, &own)) {
+        bool is_new = f->is_listed && f->offset == 0 && (f->flags & FILE_NEVER) == 0;
+        if (!(is_new || known_file_left(f) > 0) || !read_link(f->name, &own)) {
             continue;
         }
-        f->is_blocked = true;
-        if (f->is_still || w->once) {
-            OWNED char *path = file_watch_path(w, f);
-            doubts_note(path,
-                        "%s has %" PRIu64 " bytes, not the %" PRIu64
-                        " that were written. It is not read until a whole copy is back",
-                        path, f->size, own.bytes);
+        if (is_new && own.number <= last && is_copy(r, &own)) {
+            file_registry_skip(r, f);
+        } else if (known_file_left(f) > 0 && has_wrong_size(f, &own)) {
+            block_incomplete(w, f, &own);
         }
     }
     const struct known_file *end = w->once ? find_unreadable_end(r) : NULL;

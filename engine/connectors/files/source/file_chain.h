@@ -27,8 +27,9 @@ int file_chain_accept_loss(struct file_watch *w, const struct override *c);
  *  been put back, or missed by a listing. Call this before file_registry_finish. */
 void file_chain_take_listing(struct file_watch *w);
 
-/** Block the files that do not have the size in their names: a copy may be under way. Call this
- *  after file_registry_finish. @return 0; or with --once, MILL_EREFUSED if the last file is one */
+/** After file_registry_finish: block the files that do not have the size in their names, since a
+ *  copy may be under way. Skip the copies of files that were read, whole or not.
+ *  @return 0; or with --once, MILL_EREFUSED if the last file cannot be read */
 int file_chain_check_sizes(struct file_watch *w, struct error *e);
 
 /** Returns the name of a listing's last file of a chain, or "". @owns the caller */

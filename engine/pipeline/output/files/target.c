@@ -41,19 +41,12 @@ char *target_hidden_path(const struct target *t, const char *name)
     return text_path(t->hidden, name);
 }
 
-static bool is_compressed(const char *extension)
-{
-    return strchr(extension, '.') != NULL;
-}
-
 char *target_linked_extension(const struct target *t, const char *extension, uint64_t bytes)
 {
     if (t->link.number == 0) {
         return memory_text(extension);
     }
-    return is_compressed(extension) ? text_format("after%" PRIu64 ".%s", t->link.after, extension)
-                                    : text_format("after%" PRIu64 ".size%" PRIu64 ".%s",
-                                                  t->link.after, bytes, extension);
+    return text_format("after%" PRIu64 ".size%" PRIu64 ".%s", t->link.after, bytes, extension);
 }
 
 bool target_parse_link(const char *name, uint64_t *after, uint64_t *bytes)
@@ -64,10 +57,8 @@ bool target_parse_link(const char *name, uint64_t *after, uint64_t *bytes)
     }
     char *rest = NULL;
     *after = strtoull(link + strlen(".after"), &rest, 10);
-    uint64_t size =
-        text_starts_with(rest, ".size") ? strtoull(rest + strlen(".size"), &rest, 10) : 0;
-    *bytes = *rest == '.' && !is_compressed(rest + 1) ? size : 0;
-    return true;
+    *bytes = text_starts_with(rest, ".size") ? strtoull(rest + strlen(".size"), NULL, 10) : 0;
+    return *bytes > 0;
 }
 
 void target_part_name(const struct target *t, uint64_t epoch, uint32_t seq, const char *extension,

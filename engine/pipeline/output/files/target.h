@@ -100,15 +100,12 @@ int target_clean_up(struct target *t, target_keep_fn keep, void *context, struct
 char *target_hidden_path(const struct target *t, const char *name);
 
 /**
- * The next part's extension, with the link if there is one: "after5.size120.json". A compressed
- * file has a checksum instead of a size: "after5.json.gz".
+ * The next part's extension, with the link if there is one: "after5.size120.json".
+ * @param bytes  of the part before compression
  * @owns the caller
  */
 char *target_linked_extension(const struct target *t, const char *extension, uint64_t bytes);
-/**
- * @param bytes  out: the file's right size; 0: the name has none, or the file was compressed since
- * @return false: the name has no link
- */
+/** @return false: the name has no link */
 bool target_parse_link(const char *name, uint64_t *after, uint64_t *bytes);
 
 /** part-<store8>-<epoch>-<seq>.<extension>. A link's number takes the place of the epoch. */

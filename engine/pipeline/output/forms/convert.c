@@ -53,6 +53,7 @@ static int damaged(const struct conversion *c, struct error *e)
 static int flush(struct conversion *c, bool is_last, struct error *e)
 {
     struct slice bytes = buffer_slice(&c->plain);
+    c->sink->plain_bytes += bytes.size;
     buffer_clear(&c->packed);
     if (c->plain.failed ||
         (c->packer != NULL && packer_add(c->packer, bytes, is_last, &c->packed) != 0)) {
@@ -69,6 +70,7 @@ static int begin_file(struct conversion *c, const char *folder, struct error *e)
     int rc = c->table != NULL ? table_writer_begin(c->table, &c->plain, e) : 0;
     struct converted_file file = {folder, c->number, c->extension, buffer_slice(&c->plain)};
     c->file_count++;
+    c->sink->plain_bytes = 0;
     return rc == 0 ? c->sink->begin(c->sink, &file, e) : rc;
 }
 

@@ -23,7 +23,8 @@ struct file_sink {
     int (*begin)(struct file_sink *sink, const struct converted_file *file, struct error *e);
     int (*write)(struct file_sink *sink, struct slice bytes, struct error *e);
     int (*end)(struct file_sink *sink, struct error *e); /**< or NULL */
-    bool wants_one_file; /**< lines go on in the open file, even if `compress` has changed */
+    uint64_t plain_bytes; /**< out: of the open file so far, before compression */
+    bool wants_one_file;  /**< lines go on in the open file, even if `compress` has changed */
 };
 
 /** Converts the rows of a publication, and of the publications in its `next` list.

@@ -88,22 +88,19 @@ static void names_carry_the_store_and_the_epoch(void **state)
     assert_string_equal(w->target.hidden, HIDDEN);
 }
 
-static void a_link_has_the_size_of_a_plain_file(void **state)
+static void a_link_has_the_size_and_the_file_before(void **state)
 {
     struct world *w = *state;
     OWNED char *unlinked = target_linked_extension(&w->target, "json", 120);
     assert_string_equal(unlinked, "json");
     w->target.link = (struct mark_link){7, 5};
-    OWNED char *plain = target_linked_extension(&w->target, "json", 120);
-    OWNED char *packed = target_linked_extension(&w->target, "json.gz", 120);
-    assert_string_equal(plain, "after5.size120.json");
-    assert_string_equal(packed, "after5.json.gz");
+    OWNED char *linked = target_linked_extension(&w->target, "json.gz", 120);
+    assert_string_equal(linked, "after5.size120.json.gz");
     uint64_t after = 0;
     uint64_t bytes = 0;
     assert_true(target_parse_link("p.after5.size120.json", &after, &bytes));
     assert_true(after == 5 && bytes == 120);
-    assert_true(target_parse_link("p.after6.size120.json.gz", &after, &bytes));
-    assert_true(after == 6 && bytes == 0);
+    assert_false(target_parse_link("p.after5.json", &after, &bytes));
     assert_false(target_parse_link("p.json", &after, &bytes));
 }
 
@@ -494,7 +491,7 @@ TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         TEST(names_carry_the_store_and_the_epoch),
-        TEST(a_link_has_the_size_of_a_plain_file),
+        TEST(a_link_has_the_size_and_the_file_before),
         TEST(other_names_are_no_parts),
         TEST(a_small_id_has_eight_digits_too),
         TEST(the_first_start_claims_the_folder),
