@@ -328,7 +328,7 @@ int known_objects_list(struct known_objects *k, const struct file_list *list,
         skip(w, k->skipped.items[i]);
     }
     texts_clear(&k->skipped);
-    rc = rc == 0 ? file_chain_check_sizes(w, e) : rc;
+    rc = rc == 0 ? file_chain_check_files(w, e) : rc;
     file_backlog_fill(&r->backlog, r->files, r->count);
     k->gone_count = 0;
     k->witness = NULL;

@@ -179,6 +179,7 @@ def test_a_foreign_line_is_a_dead_letter(place):
     cut = Linked(place, "events", 's:map("n")', "records")
     cut.add(*[{"n": n} for n in range(50)])
     cut.once("writer").exits(0)
+    next((place / "mid").glob("part-*")).rename(place / "mid/a.json")  # as from another tool
     head = '{"stream":1,"holds":"records","value":'
     place.write("mid/z.json", f'{{"n":1}}\n{head}{{"n":"1"}},"decimals":[1]}}\n'
                               f'{head}{{"$record":[3]}},"tagged":true}}\n')

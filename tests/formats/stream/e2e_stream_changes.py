@@ -414,7 +414,8 @@ def test_a_file_is_not_read_again_after_its_copy(place, keeps_copy):
 
 
 @pytest.mark.parametrize("index", [0, 2])
-@pytest.mark.parametrize("command", ["gzip -k $0", "gzip < $0 | head -c 30 > $0.gz", ": > $0"])
+@pytest.mark.parametrize("command", ["gzip -k $0", "gzip < $0 | head -c 30 > $0.gz", ": > $0",
+                                     "truncate -s 50 $0"])
 def test_what_becomes_of_a_file_that_was_read_stops_no_reader(place, command, index):
     cut = three_files(place)
     cut.once("reader").exits(0)
@@ -437,5 +438,37 @@ def test_a_file_that_was_cut_short_is_noticed_in_any_compression(place, options,
     cut.once("reader").exits(3).says("is incomplete")
     parts(place)[index].unlink()
     path.write_bytes(whole)
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [*range(6)], "the rows")
+
+
+@pytest.mark.parametrize("command", ["cat part-* | gzip > old.json.gz; rm part-*",
+                                     'sed -n 2p part-*1-0000* > "Copy of it.json"'])
+def test_a_file_of_another_name_is_no_part_of_a_writers_stream(place, command):
+    cut = three_files(place)
+    cut.once("reader").exits(0)
+    subprocess.run(["sh", "-c", command], cwd=place / "mid", check=True)
+    write(cut, ticket(6))
+    cut.once("reader").exits(0).says("is not read")
+    check_equal(cut.rows(), [*range(7)], "the rows")
+
+
+def test_a_copy_that_has_its_size_before_its_lines_stops_the_reader(place):
+    cut = three_files(place)
+    second = parts(place)[1]
+    whole = cut_short(second)
+    second.write_bytes(second.read_bytes().ljust(len(whole), b"\0"))
+    cut.once("reader").exits(3).says("is incomplete")
+    second.write_bytes(whole)
+    cut.once("reader").exits(0)
+    check_equal(cut.rows(), [*range(6)], "the rows")
+
+
+def test_a_copy_that_arrives_under_another_name_is_read_once_it_has_its_own(place):
+    cut = three_files(place)
+    last = parts(place)[2]
+    last.rename(place / "mid/incoming")
+    cut.once("reader").exits(0)
+    (place / "mid/incoming").rename(last)
     cut.once("reader").exits(0)
     check_equal(cut.rows(), [*range(6)], "the rows")

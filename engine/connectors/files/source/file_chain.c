@@ -132,7 +132,8 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
     if (!read_link(file->name, &own)) {
         return 0;
     }
-    if (!range->is_packed && range->limit != own.bytes) {
+    if (!range->is_packed &&
+        (range->limit != own.bytes || input_file_ends_unfinished(range->file))) {
         return refuse_unread(w, file, e);
     }
     struct predecessor before = find_predecessor(&w->registry, plan, file, &own);
@@ -146,7 +147,8 @@ int file_chain_check(struct file_watch *w, struct file_plan *plan, struct error 
     }
     if (last >= own.number || is_overtaken(&w->registry, file, &own)) {
         const char *fault = "comes after a later file was read, or one of the same number";
-        return refuse_unless_accepted(w, range, fault, "Delete it", e);
+        return refuse_unless_accepted(w, range, fault,
+                                      "Delete it if it is a copy; else start with --fresh", e);
     }
     if (last >= own.after && (before.is_through || last == 0)) {
         return 0;
@@ -253,40 +255,67 @@ static bool is_copy(const struct file_registry *r, const struct link *own)
     return false;
 }
 
-static void block_incomplete(const struct file_watch *w, struct known_file *f,
-                             const struct link *own)
+static bool has_links(const struct file_registry *r)
 {
-    f->is_blocked = true;
-    if (f->is_still || w->once) {
-        OWNED char *path = file_watch_path(w, f);
-        doubts_note(path,
-                    "%s has %" PRIu64 " bytes, not the %" PRIu64
-                    " that were written. It is not read until a whole copy is back",
-                    path, f->size, own->bytes);
+    struct link own;
+    uint32_t count = r->count;
+    while (count > 0 && !read_link(r->files[count - 1].name, &own)) {
+        count--;
     }
+    return count > 0;
 }
 
-int file_chain_check_sizes(struct file_watch *w, struct error *e)
+/* A copy may be under way, so there is no warning while the file changes.
+ * @param own  NULL: the name has no link. Such a file may be an archive of those that were read */
+static void block(const struct file_watch *w, struct known_file *f, const struct link *own)
 {
-    if (!w->is_chain) {
+    f->is_blocked = true;
+    if (!f->is_still && !w->once) {
+        return;
+    }
+    OWNED char *path = file_watch_path(w, f);
+    if (own == NULL) {
+        doubts_note(
+            w->folder,
+            "%s is not read, nor is any other file whose name is not from the stream's writer",
+            path);
+        return;
+    }
+    doubts_note(path,
+                "%s has %" PRIu64 " bytes, not the %" PRIu64
+                " that were written. It is not read until a whole copy is back",
+                path, f->size, own->bytes);
+}
+
+int file_chain_check_files(struct file_watch *w, struct error *e)
+{
+    struct file_registry *r = &w->registry;
+    if (!w->is_chain || !has_links(r)) {
         return 0;
     }
-    struct file_registry *r = &w->registry;
     uint64_t last = find_last_read(r);
     for (struct known_file *f = r->files; f < r->files + r->count; f++) {
-        struct link own;
         bool is_new = f->is_listed && f->offset == 0 && (f->flags & FILE_NEVER) == 0;
-        if (!(is_new || known_file_left(f) > 0) || !read_link(f->name, &own)) {
+        bool has_rest = known_file_left(f) > 0;
+        if (!is_new && !has_rest) {
             continue;
         }
-        if (is_new && own.number <= last && is_copy(r, &own)) {
+        struct link own;
+        bool is_linked = read_link(f->name, &own);
+        if (is_linked && is_new && own.number <= last && is_copy(r, &own)) {
             file_registry_skip(r, f);
-        } else if (known_file_left(f) > 0 && has_wrong_size(f, &own)) {
-            block_incomplete(w, f, &own);
+        } else if (has_rest && (is_linked ? has_wrong_size(f, &own) : is_new)) {
+            block(w, f, is_linked ? &own : NULL);
         }
     }
     const struct known_file *end = w->once ? find_unreadable_end(r) : NULL;
     return end == NULL ? 0 : refuse_unread(w, end, e);
+}
+
+bool file_chain_is_past(const struct file_watch *w, const struct known_file *f)
+{
+    struct link own;
+    return w->is_chain && read_link(f->name, &own) && is_settled(f, &own);
 }
 
 char *file_chain_find_end(const struct file_list *list)

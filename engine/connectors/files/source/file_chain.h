@@ -4,7 +4,7 @@
  * was deleted unread or cut short is noticed. The known files have all that this needs, so nothing
  * more is stored.
  *
- * Files with other names are not checked. Owner: one source.
+ * A folder with no such name is from another tool, and is not checked. Owner: one source.
  */
 #pragma once
 
@@ -27,10 +27,13 @@ int file_chain_accept_loss(struct file_watch *w, const struct override *c);
  *  been put back, or missed by a listing. Call this before file_registry_finish. */
 void file_chain_take_listing(struct file_watch *w);
 
-/** After file_registry_finish: block the files that do not have the size in their names, since a
- *  copy may be under way. Skip the copies of files that were read, whole or not.
+/** After file_registry_finish: block the files whose names have another size, or no link. Skip the
+ *  copies of files that were read.
  *  @return 0; or with --once, MILL_EREFUSED if the last file cannot be read */
-int file_chain_check_sizes(struct file_watch *w, struct error *e);
+int file_chain_check_files(struct file_watch *w, struct error *e);
+
+/** Whether a file of a chain was read to its end, so that it does no harm if it shrinks. */
+bool file_chain_is_past(const struct file_watch *w, const struct known_file *f);
 
 /** Returns the name of a listing's last file of a chain, or "". @owns the caller */
 char *file_chain_find_end(const struct file_list *list);

@@ -20,7 +20,7 @@ static void refuse_shrunk(struct file_watch *w)
     for (uint32_t i = 0; i < w->registry.count; i++) {
         struct known_file *f = &w->registry.files[i];
         struct input_file *file = NULL;
-        if (f->is_listed && f->is_cut && f->is_blocked) {
+        if (f->is_listed && f->is_cut && f->is_blocked && !file_chain_is_past(w, f)) {
             (void)file_watch_open(w, f, w->list.files[f->listed_at].name, &file, &w->refused);
             input_file_close(file);
         }
@@ -215,7 +215,7 @@ int file_poll_take(struct file_watch *w, const struct file_moment *when, struct 
         take_heads(w);
         file_copies_find(w);
         last_lines_hold(w);
-        rc = file_chain_check_sizes(w, e);
+        rc = file_chain_check_files(w, e);
     }
     if (rc == 0 && w->once) {
         wait_for_last_lines(w, when->elapsed_us);
