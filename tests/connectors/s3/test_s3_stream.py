@@ -50,7 +50,8 @@ def test_a_reader_notices_an_object_that_was_cut_short(place, index):
     bucket.put(key, whole.splitlines(keepends=True)[0])
     once("reader").exits(3).says(key)
     bucket.put(key, whole)
-    once("reader").exits(0)
+    bucket.put("mid/archive.json", whole)
+    once("reader").exits(0).says("archive.json is not read")
     check_equal(cut.rows(), [0, 1, 2, 3], "the rows")
 
 

@@ -470,5 +470,5 @@ def test_a_copy_that_arrives_under_another_name_is_read_once_it_has_its_own(plac
     last.rename(place / "mid/incoming")
     cut.once("reader").exits(0)
     (place / "mid/incoming").rename(last)
-    cut.once("reader").exits(0)
+    cut.once("reader").exits(0).says_not("missing")
     check_equal(cut.rows(), [*range(6)], "the rows")

@@ -217,13 +217,15 @@ int file_chain_accept_loss(struct file_watch *w, const struct override *c)
 void file_chain_take_listing(struct file_watch *w)
 {
     struct file_registry *r = &w->registry;
-    bool is_behind = false;
+    uint32_t latest = 0; /* serial of the files so far; a new file comes after all known ones */
     for (uint32_t i = 0; w->is_chain && i < r->list->count; i++) {
         const struct known_file *f = file_registry_listed(r, i);
-        if (is_behind && f != NULL && f->offset == 0 && known_file_left(f) > 0) {
+        if (f != NULL && f->serial < latest && f->offset == 0 && known_file_left(f) > 0) {
             file_registry_release(r, i);
+            f = NULL;
         }
-        is_behind = is_behind || f == NULL;
+        uint32_t serial = f == NULL ? UINT32_MAX : f->serial;
+        latest = serial > latest ? serial : latest;
     }
     if (w->accepts_loss && !w->was_listed) {
         w->accepted_serials = (uint64_t)r->source.next_serial + r->list->count;

@@ -23,8 +23,8 @@ int file_chain_check_epoch(struct file_watch *w, const struct file_plan *plan, s
 /** --accept-loss, before the first listing. @return as source_apply_override */
 int file_chain_accept_loss(struct file_watch *w, const struct override *c);
 
-/** Keep unread files in the order of their names when an earlier file appears late. It may have
- *  been put back, or missed by a listing. Call this before file_registry_finish. */
+/** Keep unread files in the order of their names. A file may have been put back, renamed, or
+ *  missed by a listing. Call this before file_registry_finish. */
 void file_chain_take_listing(struct file_watch *w);
 
 /** After file_registry_finish: block the files whose names have another size, or no link. Skip the
