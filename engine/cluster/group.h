@@ -9,6 +9,10 @@
  * librdkafka can stay in OUTSIDE for five minutes, or for ever (docs/internals/cluster.md). Only a
  * new client ends that, so the caller watches is_overdue.
  *
+ * The shards are assigned round robin. The sticky assignor would move fewer, but might give one
+ * instance all shards that have a source partition. An instance that holds up a rebalance does not
+ * leave the group, or a batch that takes longer than three sessions could be fenced each time.
+ *
  * Functions block, and return what kafka_wait_end does.  @thread the rebalancer's
  */
 #pragma once

@@ -10,6 +10,11 @@
  * So an instance can tell a new state from a state whose topic was deleted or cut, and a current
  * copy from an old copy. Earlier versions write no tips; then the two epochs differ.
  *
+ * A *tip* is the offset of a partition's newest message. One kind of loss can go unnoticed by a
+ * store that lacks the messages. If the tip is a tombstone, compaction may have removed it after 12
+ * hours (replica_may_lack). From then on only the partition's end offset is compared, and aborted
+ * messages advance that too.
+ *
  * Owner: the owner of the changelogs.
  */
 #pragma once

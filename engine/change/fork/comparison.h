@@ -1,6 +1,6 @@
 /*
  * A comparison: two forks over one span, read in step. One runs the scripts that ran, the other a
- * new script. Their rows go to a difference (change/fork/difference.h), output by output.
+ * new script. Their rows go to a difference (pipeline/output/difference.h), output by output.
  *
  *     comparison_start ─► comparison_run_to(i) ─► comparison_compare_states ─► comparison_result
  *                               ▲                                             change/fork/report.h

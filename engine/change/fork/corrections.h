@@ -14,6 +14,16 @@
  *     corrections_create ─► corrections_preview ─► corrections_draft, again and again
  *         ─► (the job holds) ─► corrections_withdraw ─► corrections_finish
  *
+ * A key is provably new in two cases, and in neither if two outputs share a table:
+ *
+ *   - The past begins with the job's first batch, and the target had no rows before the job's
+ *     first write (pipeline/output/remote_notes.h).
+ *   - Its window begins after the largest event time at the start of the past. So a job that has
+ *     run for long can change the size of its windows.
+ *
+ * Deletions are sent first, because a deleted row may hold a value that another row needs in a
+ * unique column.
+ *
  * @thread the main thread
  */
 #pragma once

@@ -5,6 +5,10 @@
  *     ── not kept ──┼── run again ──┼── the span ──►
  *                   └ newest_ms is the largest event time that the job had seen here
  *
+ * That fork runs only if a key would otherwise be listed as uncorrected, and never while the job is
+ * held. It collects the rows of all keys, because the last batches may reveal more wrong keys. If
+ * it fails, the keys are listed.
+ *
  * @thread the main thread
  */
 #pragma once

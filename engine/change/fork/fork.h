@@ -17,7 +17,7 @@
  * is given a new script, that script runs from span.first on instead, and its batches are not
  * checked.
  *
- * A fork has the lowest priority, and ends with its parent. @thread the main thread
+ * A fork has a low priority (priority.h), and ends with its parent. @thread the main thread
  */
 #pragma once
 

@@ -2,6 +2,10 @@
  * Runs recorded batches in a fork, one at a time, and changes the script where the journal or the
  * parent's request asks for it.
  *
+ * Where the job restarted, the fork opens its script again, and so loses the same data in memory.
+ * It stores the batches that the job stored, and others only if a new script changes state in them.
+ * Its epoch numbers then run ahead of the job's, because keys of the store contain them.
+ *
  * @thread the fork's main thread
  */
 #pragma once

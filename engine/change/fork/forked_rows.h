@@ -5,6 +5,9 @@
  * A fork does not capture its rows, which turns them into JSON. Such rows would neither match the
  * job's hashes nor serve as corrections.
  *
+ * Of dead letters and late records only the count is checked, because an error message may contain
+ * a memory address.
+ *
  * @thread the fork's main thread; forked_note: any
  */
 #pragma once

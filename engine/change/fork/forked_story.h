@@ -3,6 +3,10 @@
  * (pipeline/script/story/story_log.h), and how the batch has changed the key's states. Each
  * FORK_TRACE is one event.
  *
+ * A row belongs to the key of the group that it came from, whatever later operators make of it. The
+ * fork uses Lua even for segments that a job runs in C. Only map_with_state has a state between two
+ * records; other operators fold a batch in parts, so their state is read from the store.
+ *
  * @thread the fork's main thread, between batches
  */
 #pragma once

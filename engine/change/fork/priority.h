@@ -4,6 +4,10 @@
  * It runs at a nice value of 5. Where it competes with another thread, it gets a quarter of the
  * processor (sched(7)), so it also ends on a machine that is never idle.
  *
+ * With SCHED_IDLE it would get almost nothing on a busy machine, while a faulty script goes on
+ * writing. The priority has no effect across cgroups, among which the kernel divides the time
+ * first.
+ *
  * @thread the main thread
  */
 #pragma once

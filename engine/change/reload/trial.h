@@ -3,6 +3,13 @@
  * state that the store has now. Nothing is written, published, or handed to a function of
  * for_each_batch.
  *
+ * The records advance no watermark. So a stage that goes by the order of time is tried on about the
+ * first block of each shard's held records. A shorter max_delay would feed it some records twice,
+ * and release all that it holds.
+ *
+ * A trial does not refresh changing rows. If the script needs a refresh, the stages that withdraw
+ * rows are skipped, and only the first real batch checks the operators after them.
+ *
  * @thread any, while the job runs. It may take seconds
  */
 #pragma once

@@ -12,6 +12,11 @@
  *
  * In a *drain*, each shard announces that it has sent its last record, one stage after the other.
  *
+ * When all partitions are idle, the watermark jumps to the end of the last window with a result
+ * that the clock has reached. For sessions, timers, outer joins and `fill`, the store does not tell
+ * that time, so it may go as far as the clock. A job with correct_for sends a second set of output
+ * watermarks, which only records advance.
+ *
  * docs/internals/exchange.md has the reasons. Pure. Owner: the coordinator.
  */
 #pragma once

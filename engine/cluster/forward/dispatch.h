@@ -3,6 +3,9 @@
  * A row with a key goes to the shard of that key's hash, and a row without a key to the route's
  * home. So the rows that replace each other stay in one order, whichever instances have made them.
  *
+ * If each instance used a home of its own, rows could overtake each other after a rebalance, and
+ * each writer of files would learn other columns.
+ *
  * @thread the thread that commits
  */
 #pragma once

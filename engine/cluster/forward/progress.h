@@ -11,6 +11,10 @@
  * sent, so they arrive at least once. For a target with marks it is a copy of the mark, for the
  * processes that do not have the script.
  *
+ * A writer may find that another has moved the progress while it was sending. Its rows may then
+ * have replaced newer ones, so for a target with keys it moves the progress back to the topic's
+ * start.
+ *
  * Functions block.  @thread a forwarder's
  */
 #pragma once

@@ -2,6 +2,9 @@
  * A route: an output of a cluster to a database, files or a connector, and the topic that carries
  * its rows. It borrows nothing from a script, so its rows still go out when the script has changed.
  *
+ * A kind that needs the script to send rows is the exception: its route holds a copy. Such a route
+ * has one writer, so `order` and `recipients` mean what they do in a single job.
+ *
  * Owner: the route's creator. Functions with an admin block, and return what topics.h says.
  */
 #pragma once

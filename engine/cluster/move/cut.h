@@ -8,6 +8,10 @@
  * Only the first message that closes a cut counts. So its sender knows that no instance had gone on
  * before. A message is: u8 0x80, u8 kind, u32 number, u64 sender.
  *
+ * A single job has one watermark, but a cluster's later stages lag behind. A job restored with the
+ * higher watermark would skip windows, and with the lower one it would repeat some. So the drain of
+ * a cut brings all stages to one watermark (DRAIN_ALIGNS).
+ *
  * Pure. Owner: the reader of the control topic.
  */
 #pragma once

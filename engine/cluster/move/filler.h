@@ -5,6 +5,10 @@
  *
  * All fillers of a cluster have one transactional id, so a second filler fences the first.
  * Functions return the errors that mover.h lists. @thread the mover's
+ *
+ * A partition is not emptied first: brokers refuse that for a compacted topic, and deleting the
+ * topic would delete its intact partitions too. No roster can name the lineage of the notes. So
+ * they are filled in one transaction, and their lineage is the previous one plus 1.
  */
 #pragma once
 

@@ -2,6 +2,13 @@
  * Tells the cluster how far an instance's shards have come with the current script: that they have
  * run its first epochs, that they have run it for a minute, and which states they have migrated.
  *
+ * These votes count by shard, so no clocks are compared, and a restart forgets nothing. When all
+ * shards have sent...
+ *
+ *     STARTED    `tidemill reload` ends
+ *     SETTLED    WITHDRAW is ignored
+ *     MIGRATED   the next script may have a third version of that state, or lack `migrate`
+ *
  * @thread the coordinator
  */
 #pragma once

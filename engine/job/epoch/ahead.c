@@ -5,7 +5,8 @@
 #include "base/check.h"
 #include "base/min_max.h"
 
-#define BLOCKS_OF_WORKER   16
+#define BLOCKS_OF_WORKER 16
+/* With an older reading of the clock, records that came during the commit would seem ahead. */
 #define READING_AGE_MS_MAX 2000
 
 static void close_previews(struct ahead *a)

@@ -19,6 +19,18 @@
  * the clock would have to go back by two epochs. Its stages cannot run ahead either, because they
  * would read state that may never be committed.
  *
+ * Nothing is filled ahead:
+ *
+ *     from Kafka, received input, queues or compressed   they have no preview
+ *     files; with max_records_per_batch
+ *     in a cluster                                       shards may move, and watermarks come
+ *                                                        from other instances
+ *     with windows that take corrections                 lateness depends on the commit
+ *     with a handler of batch_started                    it precedes the batch's functions
+ *     on probation, in a replay, while paused or a       the work would probably be discarded
+ *     reload waits, under back-pressure
+ *     in tests, at the prompt, in trials                 they read the hosts after each epoch
+ *
  * Owner: the coordinator. Workers borrow `of`, the three arrays that it points to, and the blocks'
  * files. The commit's thread does not use struct ahead.
  */

@@ -2,6 +2,10 @@
  * The input of epochs: how much an epoch plans to read from each source, the blocks that are
  * handed to workers, and the ranges that they have read.
  *
+ * A small batch has blocks of the usual size. Smaller blocks would keep more workers busy, but
+ * would move the boundaries of chunks. math.random and the order of a union's rows and of dead
+ * letters depend on those.
+ *
  * Owner: the coordinator.
  */
 #pragma once

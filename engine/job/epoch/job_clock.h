@@ -20,6 +20,10 @@
  *
  * In a cluster, deadlines move between machines. So each shard has a steady scale of its own.
  *
+ * A jump changes only the offsets, so no key is rewritten. It is doubted first, because a job that
+ * uses mill.now() as event time could not move its watermark back. CLOCK_BOOTTIME is the reference
+ * because NTP slews it like the machine's clock, and both advance during a suspend.
+ *
  * Pure. Owner: the coordinator. job/epoch/stored_clock.h stores it.
  */
 #pragma once

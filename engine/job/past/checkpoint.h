@@ -11,6 +11,10 @@
  * The coordinator takes checkpoints, not the commit's thread: by then the watermarks in memory have
  * moved on, and idle batches never reach that thread.
  *
+ * Nothing is flushed: table files and closed write-ahead logs are linked, and the newest log is
+ * copied. If that log exceeds 1 MiB, the store first begins a new one. Otherwise a quiet job would
+ * copy the same large log again and again.
+ *
  * @thread any; the job may add and drop meanwhile
  */
 #pragma once

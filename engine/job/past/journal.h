@@ -11,6 +11,9 @@
  *
  * The journal is not in the store: other processes could not follow it there, every checkpoint
  * would copy it, and batches that are not stored would need a write each.
+ *
+ * An idle batch has a record too: its time can make partitions idle, and another script might emit
+ * rows in it.
  */
 #pragma once
 

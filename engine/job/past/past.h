@@ -9,6 +9,11 @@
  * Nothing here fails. If the past cannot be kept, all of it is dropped, with a warning and a count,
  * and it begins again some time later. Meanwhile records are ignored.
  *
+ * The past stays an eighth below keep_max, to allow for growth between two measurements (usage.h).
+ * It shrinks before the disk fills up. If a batch or a start still runs out of space, all of the
+ * past is dropped before the job waits, unless the full disk is an output's. A script's `keep`
+ * takes effect when its first batch is committed, so a reload that fails drops nothing.
+ *
  * Owner: the opener of the data directory; data_folder.past points to the past.
  * @thread any: the past has a lock
  */

@@ -2,6 +2,9 @@
  * How much of the disk the past takes. A file counts once, whatever names it has, and not at all
  * while the job itself still has it. The folders of commands do not count.
  *
+ * The folder is measured, because counting writes is not enough. The past also grows when a
+ * compaction deletes table files that a checkpoint still links.
+ *
  * @thread any
  */
 #pragma once

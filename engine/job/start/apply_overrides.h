@@ -16,6 +16,10 @@
  * An unknown name is an error, whose message lists the known names. A decision that no refusal asks
  * for changes nothing, and is reported.
  *
+ * Rows that are given up are saved in given_up/ before that batch. --assume-published and
+ * --publish-again first mark the folder as "claiming" in the store, so any later start completes
+ * the claim. A kill before an override takes effect leaves the refusal.
+ *
  * @thread the coordinator
  */
 #pragma once

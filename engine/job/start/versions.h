@@ -7,6 +7,10 @@
  * front, and other values for the newest text replace its values. The text with the replaced values
  * is kept aside, until another text comes.
  *
+ * The keys are "text" 0 to "text" 9 of META. Other values do not make a new version, so they bring
+ * no probation, and are written with the next epoch that is stored anyway. A store of 0.1.0 has two
+ * texts, without values.
+ *
  * @thread the main thread
  */
 #pragma once

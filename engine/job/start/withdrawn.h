@@ -4,6 +4,9 @@
  * file runs with a text that nobody went back to.
  *
  * META "gone_back" -> since u64, then the hash u64 of each text, the newest first.
+ *
+ * The comparison refuses such a text, and the command line then starts again with the newest stored
+ * version. Checking beforehand would make every start open the store twice.
  */
 #pragma once
 

@@ -10,7 +10,7 @@
  *     {lines = 10}      first wait until so many lines have come since the last batch,
  *                       or no more can come
  *
- * docs/internals/run.md has the answer, and the reasons. @thread the coordinator
+ * docs/internals/run.md has the reasons. @thread the coordinator
  */
 #pragma once
 

@@ -2,7 +2,11 @@
  * How an advance moves the job's waits (base/wait_clock.h), and awaits the attempts that follow
  * them: the retries of outputs, the polls of sources, and the refreshes of tables.
  *
- * docs/internals/run.md has the reasons. Owner: the advance. @thread the coordinator
+ * Before each epoch it waits for running attempts, skips to the epoch's time, and waits for the
+ * attempts that are then due. Without the first wait, an attempt could fail just after the skip,
+ * and its back-off would miss the advance.
+ *
+ * Owner: the advance. @thread the coordinator
  */
 #pragma once
 

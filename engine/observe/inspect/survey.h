@@ -3,6 +3,13 @@
  * shards that it owns at that moment. The survey ends when the answers cover the wanted shards, or
  * after three seconds. Nothing is sent while nobody asks.
  *
+ * Periodic reports would keep an idle cluster busy, and could not answer for one key. The control
+ * topic keeps its messages for ever, and each start reads them all, so surveys have their own
+ * topic.
+ *
+ * A store keeps stale copies of former shards. So an instance answers only for
+ * cluster_current_shards, and discards an answer if the assignment changed while it was read.
+ *
  * @thread the coordinator
  */
 #pragma once

@@ -12,8 +12,8 @@
  *     META "dashboard_log" u64      entries: is a metric u8, is keyed u8, batch time u64, age u64,
  *                                   and as strings the output's label, its settings, and the rows
  *     META "dashboard_head"         age u64, the copy's age u64, values of the log u64, and for
- * each output its number u16 and the last epoch that it has shown u64 META "dashboard_epoch" all
- * this is outdated unless that is the store's newest epoch
+ *                                   each output its number u16 and its last shown epoch u64
+ *     META "dashboard_epoch"        all this is outdated unless that is the store's newest epoch
  *
  * An *age* is how long the job had run with these series, over all its starts. They expire by it.
  *

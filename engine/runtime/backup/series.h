@@ -7,6 +7,11 @@
  * A new name sorts after all others of its job, whatever the clock says. So the order of the names
  * is the order in which the backups were made.
  *
+ * --keep knows a job's backups by their name and by the store id in CONTENTS. The name alone would
+ * confuse two machines that share the folder. And after an accidental --fresh, backups of the empty
+ * state would displace the good ones. Opening a backup as a data directory deletes its CONTENTS, so
+ * --keep never removes a directory that a job runs on.
+ *
  * @thread the main thread
  */
 #pragma once

@@ -6,7 +6,7 @@
  *
  * Nothing here waits, so a client that is slow or sends garbage does not delay an epoch. Sizes,
  * clients and waiting have limits (LIMIT_CONTROL_... in base/limits.h); a client that exceeds a
- * limit is disconnected. Only processes of the job's own user are served.
+ * limit is disconnected. Only processes of the job's own user and of root are served.
  *
  * @thread the loop's
  */

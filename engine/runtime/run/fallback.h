@@ -2,6 +2,9 @@
  * What a job goes back to if a script fails soon after a reload (change/reload/withdrawal.h): the
  * scripts that were replaced within the last minute, the newest first.
  *
+ * Each is a copy in memory, because the store keeps only the latest option values of a text. It is
+ * loaded again and not kept alive, so that a reload does not double the memory for a minute.
+ *
  * Owner: the coordinator.
  */
 #pragma once

@@ -10,6 +10,10 @@
  *   - as many epochs wait for a working output, and the job takes its input as fast as it can
  *     (--once, the virtual clock): to go on would only fill the disk
  *
+ * The next commit usually records what was published. While a backlog drains or pauses the job,
+ * that commit may come late or never. So publishing also writes to the store itself, between
+ * commits.
+ *
  * Owner: the coordinator.
  */
 #pragma once

@@ -19,6 +19,10 @@
  * job is held. The corrections have their own batch: in the new script's first batch they would
  * wait for its interval, and a stopped job would have to move its clocks.
  *
+ * The job copies the files of corrections, because a hard link would not inherit the group and the
+ * permissions of the target's folder. The takeover cannot wait for the mark of a new target. It
+ * records that the target has received nothing, so that a missing mark is not taken for a lost one.
+ *
  * @thread the store's owner. No batch runs, and nothing is being published
  */
 #pragma once

@@ -11,6 +11,9 @@
  * run the batch that a letter comes from, it takes the letter only if it has itself written a
  * letter for the same record and operator. The fork's own letter is then used up.
  *
+ * A fork cannot skip retries. If a record failed because of a side table or a server, the results
+ * would then differ even with the same script.
+ *
  * Owner: struct commit.
  */
 #pragma once

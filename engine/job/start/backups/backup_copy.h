@@ -8,6 +8,14 @@
  * So a slow disk, or a full one, is not the job's concern. Until it is complete, the copy has a
  * file UNFINISHED, and no job starts on it. The files of a killed client are removed by the next
  * backup, and by the next start of the job.
+ *
+ * The coordinator links while no commit is in progress, and the workers keep running. Files that
+ * the job appends to (received/) are copied, or the job and the backup would write to one file.
+ * Publishing goes on, and may move a file from a hidden folder to its parent, so hidden folders are
+ * listed first.
+ *
+ * A backup/ that is a symbolic link, or has names that no backup has, belongs to a person. A start
+ * leaves it alone, and a backup is refused.
  */
 #pragma once
 

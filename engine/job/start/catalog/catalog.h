@@ -10,6 +10,10 @@
  *     for each member: u8 migrates, u8 is_revived, string back (source_text_encode; or empty);
  *     identity_lineages_encode, which 0.3.0 neither writes nor reads
  *
+ * A catalog follows the body of its message, where earlier releases ignore it. If a script has
+ * none, its members' names serve as origins. An earlier release sends LOADED with an empty body,
+ * which makes the other instances refuse the round.
+ *
  * Pure. @thread any; it does not change once it is complete
  */
 #pragma once

@@ -1,6 +1,6 @@
 /*
  * The history of something that may grow: four samples a day, for eight weeks. It tells whether a
- * state only grows, and how fast a disk fills. docs/internals/inspect.md explains the rules.
+ * state only grows, and how fast a disk fills. trend.c has the reason for each rule.
  *
  * Pure.
  */

@@ -6,6 +6,9 @@
  * So as process 1 the program forks. The child does the work, as on any machine. The parent passes
  * signals on, reaps whatever ends, and exits as a shell would: with the child's code, or with 128
  * and the signal that has ended it.
+ *
+ * Handlers in one process would not do: the signal of abort() would still be lost, and a reaper
+ * would steal the children that libuv and os.execute wait for.
  */
 #pragma once
 

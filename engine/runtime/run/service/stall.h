@@ -10,6 +10,9 @@
  * Of the time between two looks at most two periods count. So a machine that was suspended, or a
  * process that was stopped, does not seem to hang when it wakes up.
  *
+ * Processor time is that of the whole process, so a commit that waits for compactions counts as
+ * busy. A busy receiver can also hide a blocked commit, until the second limit.
+ *
  * Pure: no clock and no thread.
  */
 #pragma once
