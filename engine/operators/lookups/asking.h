@@ -5,6 +5,14 @@
  * A key that fails while others are answered is at fault itself, and is given up. If no other key
  * is left, *witnesses* show whether the server works: keys that it has answered before.
  *
+ * With on_error = "wait" (asking.c has the constants):
+ *   - A key is given up after 3 seconds. Later batches try it only once each.
+ *   - If no key has succeeded yet and fewer than ten fail, they are given up after a minute.
+ *   - If the server seems down for ten or more keys, it counts as down even if it answers others.
+ *     A reload with another on_error gets past these keys.
+ *   - After an outage or a statement's timeout, a try has four keys. Each good try is followed by
+ *     one with four times as many.
+ *
  * @thread one worker at a time
  */
 #pragma once

@@ -12,6 +12,20 @@
  * The open matches change only in matcher_settle. So a function that fails changes nothing, and a
  * call can begin again.
  *
+ * In these cases Flink 2.3.0 departs from its own rules, because of how its automaton is built.
+ * !x is a never step, b? is optional, b{1,2} has times, and y fits no step.
+ *
+ *     steps           records              here, with overlap    Flink
+ *     a !x b          a, then both x, b    nothing               a b
+ *     a b{1,2} !x     a b                  a b                   a time-out
+ *     a !x b{1,2} c   a b y x b c          a b c; a b b c        a b c
+ *     a !x b? c? d    a b y x c d          a b d; a b c d        a b d
+ *     a b{1,2} !x c   a b y x b c          nothing               a b b c
+ *     a b? c          a y                  a times out once      once for each waiting branch
+ *
+ * Flink also reports time-outs for a first record that started a complete match. Without overlap,
+ * it may choose another of several complete matches with the same first record.
+ *
  * Pure. Owner: whoever runs a stage's shard.
  */
 #pragma once
