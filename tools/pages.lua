@@ -256,7 +256,7 @@ end
 local function add_commands(rows, words)
    local help = output_of(PROGRAM .. words .. " --help")
    local usage = help:match("^Usage: (.-)\n\n"):gsub("%b()", ""):gsub("%b[]", function(part)
-      return part:find("^%[%-") and "" or part
+      return (part:find("^%[%-") or part == "[options]") and "" or part
    end):gsub("%s+", " "):gsub(" $", "")
    local commands = help:match("\nCommands:\n(.-)\n\n") or help:match("\nCommands:\n(.*)")
    if not commands then

@@ -273,13 +273,35 @@ local function add_cluster(parser)
    add_log_options(cluster)
 end
 
---- @param has_failpoints boolean a test build
-function M.make(has_failpoints)
-   local parser = argparse("tidemill", "Runs stream-processing jobs that are Lua scripts.")
-   parser:flag("--version", "Print the version and exit.")
-   parser:require_command(false)
-   parser:command_target("command")
+--- Put options of a command under a heading of its help, in this order.
+---@param command table of argparse
+---@param heading string
+---@param names string[]
+local function group_options(command, heading, names)
+   local by_name, group = {}, {}
+   for _, option in ipairs(command._options) do
+      for _, alias in ipairs(option._aliases) do by_name[alias] = option end
+   end
+   for i, name in ipairs(names) do group[i] = assert(by_name[name], name) end
+   command:group(heading, unpack(group))
+end
 
+---@param run table of argparse
+local function arrange_help_of_run(run)
+   run:usage("Usage: tidemill run [options] <script>")
+   group_options(run, "Common options",
+      { "--once", "--fresh", "--watch", "--set", "--option", "--data", "--http", "--quiet" })
+   group_options(run, "With --once, --fresh or --watch",
+      { "--keep-open", "--cut", "--discard", "--test" })
+   group_options(run, "With --http, for other machines",
+      { "--http-host", "--http-certificate", "--http-key", "--http-ca" })
+   local answers = { "--stored", "--rebuild", "--run-unsafe" }
+   for _, choice in ipairs(CHOICES) do answers[#answers + 1] = choice[1] end
+   group_options(run, "If a start is refused, its message names one of these", answers)
+end
+
+---@param parser table of argparse
+local function add_run(parser)
    local run = parser:command("run", "Run a job until it is stopped, or all scripts of a folder.")
    add_script_options(run)
    run:flag("--once", "Process the existing input, commit, publish and exit.")
@@ -316,6 +338,17 @@ function M.make(has_failpoints)
       .. "Their side effects are repeated.")
    add_choices(run)
    add_log_options(run)
+   arrange_help_of_run(run)
+end
+
+--- @param has_failpoints boolean a test build
+function M.make(has_failpoints)
+   local parser = argparse("tidemill", "Runs stream-processing jobs that are Lua scripts.")
+   parser:flag("--version", "Print the version and exit.")
+   parser:require_command(false)
+   parser:command_target("command")
+
+   add_run(parser)
 
    local made = parser:command("new", "Make a folder with a job, its tests and a sample of input.")
    made:argument("name", "The name of the folder and the job.")

@@ -24,6 +24,17 @@ describe("the parser", function()
       assert.is_true(count > 0)
    end)
 
+   it("shows the common flags of run first, and each flag once", function()
+      local run = parser.find(parser.make(false), { "run" })
+      local shown, count = {}, 0
+      for name in run:get_help():gmatch("\n   %-?%l?,? ?(%-%-[%l-]+)") do
+         shown[#shown + 1] = name
+      end
+      for _, option in ipairs(run._options) do count = count + (option._hidden and 0 or 1) end
+      assert.same({ "--once", "--fresh", "--watch", "--set" }, { unpack(shown, 1, 4) })
+      assert.equal(count, #shown)
+   end)
+
    it("knows failpoints in test builds only", function()
       assert.is_true((parser.make(true):pparse { "failpoints" }))
       assert.is_false((parser.make(false):pparse { "failpoints" }))
