@@ -1,6 +1,6 @@
 # The commands of this project. `make` builds build/tidemill; the rest is in CONTRIBUTING.md.
 .PHONY: all run test test-rest test-all test-slow test-bare coverage bench check setup
-.PHONY: install uninstall package image archive release pages clean
+.PHONY: install uninstall package image archive release pages docs clean
 
 MAKEFLAGS += --no-print-directory
 JOBS := $(shell nproc)
@@ -43,6 +43,11 @@ bench: all
 # What docs/reference takes from the declarations of the rooms.
 pages: all
 	@build/luajit/bin/luajit tools/pages.lua
+
+# The manual as a site, in build/site.
+docs:
+	@tools/setup --for-docs
+	@tools/site
 
 check:
 	@tools/check
