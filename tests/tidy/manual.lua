@@ -1,5 +1,5 @@
 --- The form of the manual: the sections of a room's page, and a beginning that stays short.
-local SECTIONS = "Example, Options, Guarantee, Failures, Limits"
+local SECTIONS = "Example, Options, Guarantee, Limits"
 local ROOMS = { connectors = true, formats = true, operators = true }
 local WORDS_MAX = 15000
 
