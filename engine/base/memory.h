@@ -7,6 +7,10 @@
  * (pipeline/script/heap.h) and fails softly.
  *
  * Arenas serve what lives as long as one unit of work (a chunk, an epoch): no single frees.
+ *
+ * The allocator is glibc's, because jemalloc holds more memory for the same CPU time. Free memory
+ * goes back to the system once a minute, except for pages that are partly in use, up to 8 MiB at
+ * the end of each heap, and buffers that are kept for the next epoch.
  */
 #pragma once
 

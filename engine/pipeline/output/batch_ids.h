@@ -10,6 +10,9 @@
  *
  * Epochs of releases without ids have the key 0, and the id 0.
  *
+ * A list of ids would grow during an outage. The waiting manifests would not be enough either,
+ * because a manifest may be dropped or given up after it was sent.
+ *
  * @thread any: nothing changes after batch_ids_open
  */
 #pragma once

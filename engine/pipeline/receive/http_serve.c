@@ -4,6 +4,10 @@
  * so it may do anything, even stop the listener.
  *
  * With TLS the library does not listen: it gets its connections from tls_relay.h.
+ *
+ * The library drops a client that has half-closed its connection, if it reads before it writes the
+ * answer. It does that after a resume, unless the connection was suspended one round after the
+ * request was complete. So we wait for that round.
  */
 #include "pipeline/receive/http_serve.h"
 

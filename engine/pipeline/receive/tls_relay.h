@@ -6,6 +6,10 @@
  *
  * Each direction holds one read at most, so a slow side slows the other, and the end of a client's
  * input is passed on as such.  @thread the loop's
+ *
+ * libmicrohttpd could use GnuTLS itself. But version 0.9.75 does not report why a handshake failed,
+ * and renewing certificates would be implemented twice. The relay costs a copy, and three
+ * descriptors instead of one.
  */
 #pragma once
 

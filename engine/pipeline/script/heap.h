@@ -11,6 +11,9 @@
  * A script may catch that error with pcall, so callers check `over`, not only the result. The
  * engine's own calls outside of a pcall must not fail, so they lift the limit (heap_lift).
  *
+ * Under AddressSanitizer, free small blocks are poisoned. That does not cover large blocks, or
+ * accesses from LuaJIT's own code and from traces.
+ *
  * @thread the state's owner only
  */
 #pragma once

@@ -16,6 +16,10 @@
  *     MILL_EINVAL    a secret is missing, or S3 cannot have such a key
  *     MILL_ESTOPPED
  *
+ * The client signs requests itself, since versions of libcurl differ in how they escape and sort. A
+ * wrong endpoint may answer 404 or 200. So only the error NoSuchKey means that an object is
+ * missing, and a 200 counts only with an ETag or an x-amz-request-id.
+ *
  * Owner: the caller of s3_open.  @thread any, one at a time
  */
 #pragma once

@@ -4,6 +4,9 @@
  * merged; so workers, batches and restarts change no result.
  *
  * A histogram is bins by the number of a bound; the others have their own files.
+ *
+ * t-digest, KLL and Welford's method are not used, because their results depend on the order of
+ * merging.
  */
 #pragma once
 

@@ -9,6 +9,9 @@
  * change hits a different page, so pages have spare room, and the pages of the next keys are
  * prefetched. Each page has a small hash index, so finding a key seldom reads another entry.
  *
+ * A separate hash table of all states would need the memory of the pages again, and save little
+ * time.
+ *
  * @thread cursors: any; the rest: under one lock for all lists that share pages
  */
 #pragma once
