@@ -8,6 +8,9 @@
  *     another status                              5 s, doubled each time, up to 320 s
  *
  * Each wait has the jitter of base/backoff.h. Pure.
+ *
+ * A stream has worked if it lasted 10 s. Status 204 counts as a short stream of lines. For events,
+ * it ends the stream until the job restarts. Retry-After and an event's `retry` are obeyed.
  */
 #pragma once
 

@@ -3,6 +3,11 @@
  * remembers what the server has shown: a pause that it asked for, a size that it does not take,
  * and a request that it may still be working on.
  *
+ * Status 409 means that the server is still working on a repeated request, and is retried, in three
+ * cases: it has Retry-After; an attempt got no answer, 408 or 5xx within the last minute, or within
+ * twice the timeout if that is longer; or the rows are from before a start or reload in the last
+ * 15 s. Any other 409 refuses the rows.
+ *
  * Owner: the output.  @thread the one that publishes its rows
  */
 #pragma once

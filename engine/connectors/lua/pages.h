@@ -9,6 +9,9 @@
  *
  * None of the first three counts between net.pause(0), which says that more follows, and a sleep.
  *
+ * A long pause is 1 s or more. A very long wait is 10 s without a page, or a minute if the
+ * connector has slept before or loads a table.
+ *
  * Owner: the connector's thread.
  */
 #pragma once

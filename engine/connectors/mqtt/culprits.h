@@ -8,6 +8,9 @@
  *     by hanging up; or
  *   - the last row of its topic was at fault.
  *
+ * After 8 faults in a row for a topic, only one of its rows is tried each second. The others are
+ * set aside unsent, until the broker allows the topic again.
+ *
  * Pure: times are given, in microseconds. All zero is a valid start.
  */
 #pragma once

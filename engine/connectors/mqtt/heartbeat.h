@@ -4,6 +4,9 @@
  *
  *     quiet ─► ping, outage_expect ─► a packet is stored ─► outage_end
  *
+ * The ping goes out after 10 s of silence, or half of `idle` if that is shorter. The source counts
+ * as down if the answer takes 5 s longer than the previous one, and reconnects after `timeout`.
+ *
  * Owner: the thread of a source.
  */
 #pragma once

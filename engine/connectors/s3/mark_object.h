@@ -6,6 +6,11 @@
  * output that must catch up may write faster, unless the server has throttled it lately. In a
  * bucket with versions, each write deletes the old ones, since servers limit their number.
  *
+ * R2 and Google Cloud Storage have that limit of one write a second. After throttling, the output
+ * keeps to it for ten minutes. If it may not delete versions, it warns once; a lifecycle rule
+ * should then expire the noncurrent ones. Ceph and DigitalOcean Spaces reject a quoted ETag, and
+ * get it without quotes.
+ *
  * Owner: one output.  @thread the one that publishes its rows
  */
 #pragma once

@@ -14,6 +14,10 @@
  * Ages follow the job's clock, which does not jump. Parts of earlier runs may go sooner, by
  * their modification times.
  *
+ * A part can stay about 5 % longer than keep_ms. A sweep for size frees a sixteenth of
+ * bytes_max, and counts_blocks rounds each file up to 4 KiB. Partitions that a sweep leaves empty
+ * are removed. A remote folder is swept only when it gets new files.
+ *
  * @thread any, unless a function says otherwise
  */
 #pragma once

@@ -21,6 +21,10 @@
  * Links to folders are not followed, so there are no loops. Names of folders are paths below the
  * root, whose name is "".
  *
+ * The kernel reports changes on ext4, XFS, Btrfs and tmpfs. Polling the other folders takes about
+ * 3 % of a core. An old file that grows there is noticed only in its folder's turn, so the job
+ * warns if turns are more than 30 s apart.
+ *
  * Owner: whoever called folder_tree_open.
  */
 #pragma once

@@ -3,6 +3,10 @@
  * within a line, for as long as it takes to fill the buffer again. The rule is in
  * docs/reference/connectors/files.md.
  *
+ * To find a writer, the job takes a lease on the file and releases it at once. That works on ext4,
+ * XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs, for the file's owner or with CAP_LEASE. Otherwise the
+ * writer is unknown. Only UTF-8 lines of up to 64 KiB are checked for complete JSON.
+ *
  * @thread that of the file source
  */
 #pragma once

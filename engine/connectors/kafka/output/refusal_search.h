@@ -5,6 +5,9 @@
  *
  * Each failure costs a new producer, while a group costs only a round trip. That is why this does
  * not halve, as output/halving.h does. Rows are numbered from 0. All zero at first. Pure.
+ *
+ * Finding a row takes up to four failed transactions, or about a second. If the first 8 rows are
+ * all at fault, the rows wait. Without exactly_once, neighbouring rows may be sent twice.
  */
 #pragma once
 
