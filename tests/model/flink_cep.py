@@ -1,5 +1,5 @@
 """Patterns in Flink's CEP library (bench/peers/flink_cep), and the cases in which Flink departs from
-its own rules. docs/reference/operators/match.md lists these, with examples."""
+its own rules. engine/operators/match/matcher.h lists these."""
 import collections
 import math
 import pathlib
