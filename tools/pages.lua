@@ -36,10 +36,6 @@ local function table_of(head, rows)
    return table.concat(lines, "\n")
 end
 
----@param text string
----@return string
-local function first_sentence(text) return text:match("^(.-%.)%s+[%u`]") or text end
-
 ---@param method table
 ---@return string
 local function link_to(method)
@@ -117,8 +113,7 @@ function make.index()
       end
    end
    for _, method in ipairs(declared.methods()) do
-      rows[#rows + 1] = { "`" .. method.name .. "`", link_to(method),
-         first_sentence(method.summary) }
+      rows[#rows + 1] = { "`" .. method.name .. "`", link_to(method) }
       for _, set in ipairs(declared.option_sets(method)) do
          add_owner(set.schema, ("[%s](%s)"):format(method.name, set.page))
       end
@@ -130,7 +125,7 @@ function make.index()
       options[#options + 1] = { "`" .. name .. "`", table.concat(links, ", ") }
    end
    return ("## Methods and functions\n\n%s\n\n## Options\n\n%s"):format(
-      table_of({ "name", "written as", "what it does" }, rows),
+      table_of({ "name", "written as" }, rows),
       table_of({ "option", "of" }, options))
 end
 
