@@ -3,6 +3,10 @@
  * scripts of other instances, proposes its own, votes, holds epochs back, and withdraws a script
  * that fails.
  *
+ * A halt is not recorded in the shard's notes. So an instance takes a new assignment before it
+ * votes DRAINED: earlier owners can no longer commit, and later ones read HALT before their first
+ * epoch.
+ *
  * docs/internals/agreement.md says why no two scripts run at once. @thread the coordinator, which
  * never waits for a broker here
  */

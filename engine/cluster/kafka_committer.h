@@ -10,6 +10,10 @@
  * Rows of other outputs wait in the local outbox. They are written just before the commit, and are
  * published even if that fails. So they go out at least once.
  *
+ * A state that comes back with a rollback has missed the changes made under the withdrawn script.
+ * So each shard's first transaction records an edit of the state's producers, which makes them emit
+ * all their rows again.
+ *
  * @thread the thread that commits
  */
 #pragma once

@@ -5,6 +5,9 @@
  * Stages that are left out would have moved the watermarks too, when the clock closed their
  * windows. So the watermarks are not computed, but taken from the records of the batches.
  *
+ * They are computed only if the definition of event time has changed, or if the span begins with
+ * the first batch and no kept state uses that event time (rebuild_follows).
+ *
  * @thread the fork's main thread
  */
 #pragma once

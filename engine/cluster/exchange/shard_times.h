@@ -2,6 +2,11 @@
  * Connects the watermark exchange to the sources and the store. The times of a source partition are
  * stored as a note of its shard, so they move with the shard.
  *
+ * In a single job, the stages report the ends of the windows that the clock has closed. Here they
+ * cannot, because output watermarks are sent before the stages use them. So an instance searches
+ * the store's index by time between its watermark and the clock, and follows the highest watermark
+ * of the others. When no window is open, the cluster makes no transactions.
+ *
  * Owner: the coordinator. shard_times_commit_into runs in the background.
  */
 #pragma once

@@ -17,6 +17,10 @@
  * that time, so it may go as far as the clock. A job with correct_for sends a second set of output
  * watermarks, which only records advance.
  *
+ * Shards also report the largest time that their instance believes. If that advances and is not
+ * well ahead of the clock, the others know that the feed as a whole is on time, even if their own
+ * partitions are ahead.
+ *
  * docs/internals/exchange.md has the reasons. Pure. Owner: the coordinator.
  */
 #pragma once

@@ -10,6 +10,8 @@
  * The batch is written completely or not at all. If the disk was full, only opening the store again
  * shows whether it was written.
  *
+ * The background thread is not a worker, because a worker would only wait for the syncs.
+ *
  * An epoch is *unstored* if it read nothing, changed no state, and has rows only for standard
  * output. It takes effect in memory only, so a job without input does not write to the disk. Time
  * advances, and the next epoch has the same number. A crash loses only what it would have printed,

@@ -13,6 +13,10 @@
  *     times_end.c       moves them to the windows that the stages have closed
  *     times_store.c     loads and commits them
  *
+ * The stages report the ends to which a watermark steps. Asking the store for the next end would
+ * not work: the index entries of sessions, timers and joins are earlier than their real ends, and a
+ * result may open and close another window in the same epoch.
+ *
  * The rule is in pipeline/flow/watermark.h. Owner: the coordinator.
  */
 #pragma once

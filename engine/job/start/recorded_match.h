@@ -5,6 +5,10 @@
  * A script that ran gets the numbers that it had then, so nothing is decided again. Nor is it for
  * the script of a rebuild (job_options.members), in its fork and in its takeover.
  *
+ * Repeating the script's options, such as --was and --drop-state, would not be enough. Whether a
+ * removed source is forgotten depends on the job's logs, and a repair empties operators without any
+ * option.
+ *
  * A new script keeps what a reload would keep. Where a reload would refuse, its operators that do
  * not fit their state start empty, and states without an operator are dropped. Its sources and
  * outputs have the numbers that the job gives them, also if the job got them after the checkpoint:

@@ -2,6 +2,9 @@
  * Collects the event times that the loops find in a source's block, in host.times. The watermarks
  * are computed from them.
  *
+ * Usually only a chunk's largest times are kept. With max_jump, every record's time is kept, which
+ * takes 16 bytes each until the epoch ends.
+ *
  * @thread the host's worker
  */
 #pragma once

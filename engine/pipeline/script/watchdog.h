@@ -7,6 +7,9 @@
  * other programs do not change results. A call that waits uses no processor time; it may take
  * WATCH_WAIT_FACTOR times the deadline by the monotonic clock, and at least WATCH_WAIT_MS.
  *
+ * A record is not blamed for time in which the process was stopped or the machine slept. If two
+ * checks are far apart, only a tenth of a second of the pause counts.
+ *
  * Stop: compiled loops do not check hooks, unless line profiling was on when they were compiled. So
  * line profiling is on in each watched state. The watchdog sends the profiler's signal to the
  * thread, whose handler sets a hook, and the loop ends. The hook stays, so a pcall in the script

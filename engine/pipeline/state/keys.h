@@ -35,6 +35,10 @@
  *     key group u16, key                                  AREA_PART
  *     key group u16, 0xfe, number u32, key                a further piece of a join's part
  *     key group u16, 0xff, number u64                     a block of a slice
+ *
+ * The panes of a closed window are deleted one by one. Deleting their range would save at most a
+ * quarter of the benchmark tumbling_count-random. But fragments and a cluster's changelogs carry
+ * only keys, and RocksDB mixes up such bounds with its hints for inserts (store_options.c).
  */
 #pragma once
 

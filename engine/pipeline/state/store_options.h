@@ -1,6 +1,11 @@
 /*
  * How RocksDB is set up. The reasons for the values are beside them in store_options.c, and in
  * docs/internals/store.md.
+ *
+ * RocksDB 7.8 reads what 9.10 wrote. The tables have a fixed format. The new fields of the MANIFEST
+ * are marked as safe to ignore, the log has new records only for timestamps in keys, and the file
+ * OPTIONS is never read. 7.8 orders level 0 by sequence numbers, and 9.10 by its epoch numbers. The
+ * two agree, because the memtable is flushed before a file is ingested.
  */
 #pragma once
 

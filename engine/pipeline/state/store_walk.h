@@ -1,6 +1,9 @@
 /*
  * Walks over the store on disk. A walk over STATE merges the tables with the recent changes
  * (recent/recent.h). The functions are those of struct store_ops.
+ *
+ * Walks use RocksDB's automatic readahead. Most find little, so a fixed readahead in each sorted
+ * run would be wasted.
  */
 #pragma once
 

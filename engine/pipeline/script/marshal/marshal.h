@@ -13,6 +13,8 @@
  * every shape of table: shapes change with the data, and code for each would be a side trace. Lua's
  * C API is no alternative, because a call of it ends the trace.
  *
+ * A table's JSON is never cached, because nothing can detect that the table has changed.
+ *
  * @thread the state's owner
  */
 #pragma once

@@ -2,6 +2,16 @@
  * What a ledger (ledger.h) can tell of rows that a join keeps only some fields of. Their bytes may
  * differ although the whole values are the same, and the reverse.
  *
+ * So a version has its origin (enum change_origin). In a refresh, it counts as the same version if:
+ *
+ *     the table's row     the new whole value is that row
+ *     computed from it    the hash of the whole value, which it carries, is the same
+ *     a pair of a join    its kept fields are the same; if they grow, also the steps that make it
+ *
+ * A result that stands after a failure must go when any field of its row changes. So while a ledger
+ * after a narrowed join has failures or new functions, a changed row goes on even with the same
+ * bytes.
+ *
  * Such a row has one item, whose value is a version (flow/change.h).
  *
  * @thread the host's worker

@@ -8,6 +8,9 @@
  * An import numbers the places of values again. It does not raise the job's batch number to the
  * export's, because backlogs are limited by batch numbers.
  *
+ * Stages look up no pane beyond the largest known time. So the latest pane that an edit writes is
+ * stored as the largest time of the watermark with the number 0, which no event_time() has.
+ *
  * @thread any; no epoch runs
  */
 #pragma once
