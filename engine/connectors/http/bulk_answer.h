@@ -1,6 +1,17 @@
 /*
  * The answer of Elasticsearch to a bulk request. Its status is 200 even if no document was stored;
  * the body has an item for each document, in their order. Pure.
+ *
+ *     wrong    document_parsing_exception, mapper_parsing_exception,
+ *              strict_dynamic_mapping_exception
+ *     failed   fail_processor_exception, and any other error with status 400. The row is set
+ *              aside only if the index takes another row
+ *     busy     429, 5xx, a version conflict, index_closed_exception, cluster_block_exception.
+ *              In a cluster, all later rows wait too
+ *     denied   invalid_index_name_exception, validation_exception, or a status such as 403
+ *              or 404. The rows wait
+ *
+ * A failed document is not sent again if a later row with the same `key` was stored.
  */
 #pragma once
 

@@ -6,6 +6,11 @@
  * another row. The proof holds for no other row, since the server may go down at any moment; and
  * all proofs are void once the server takes a row that had failed.
  *
+ * No row follows the last row of a batch. For that row, it is proof enough that the server has
+ * taken the rest of its request. If no later batch comes within 3 s, any row of its batch will do,
+ * and with --once any row of the run. Without a proof the rows wait, even with --once. A restart
+ * resets the time of skip_after.
+ *
  * Owner: one delivery.
  */
 #pragma once

@@ -13,6 +13,12 @@
  * The settings, besides those of mqtt.h: qos, retain, client_id, in_flight_max, rate, wait_max_ms,
  * and read_back, the filters of the job's sources at this broker.
  *
+ * RabbitMQ and AWS IoT with 3.1.1 put a message off by not acknowledging it. It is sent again after
+ * 5 s, and then about each second, so a late acknowledgment makes a duplicate. RabbitMQ rejects a
+ * message if any one of its queues is full, and its other queues get a duplicate at each retry.
+ * With `retain`, a later message that has overtaken is sent again, so that the newest value stays.
+ * In a cluster, all later rows wait, whatever their topic.
+ *
  * Owner: one output. @thread its publishing thread
  */
 #pragma once

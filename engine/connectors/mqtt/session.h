@@ -5,6 +5,19 @@
  *
  *     "Q"  u64 client  u8 confirmed_qos  u32 size, filters  then (u16 index, u64 word) of `held`
  *
+ * At a restart, mosquitto 2.0.11 restores only max_inflight_messages handshakes of a session, and
+ * none if that setting is 0 or 65535. It publishes the other messages in flight again, even with
+ * QoS 2. It also drops a shared subscription at each connection, so a group of one member misses
+ * messages until the job has subscribed again. Its acl_file accepts a forbidden filter, but
+ * delivers nothing.
+ *
+ * RabbitMQ closes the connection for each filter that it refuses. That loses messages of QoS 0, and
+ * at a start may repeat those of QoS 1.
+ *
+ * When `topics` changes, the job subscribes to the new filters before it leaves the old ones. A
+ * message that matches both in between may come twice. With 3.1.1 and `retained`, retained messages
+ * come again after a change of `qos`, and after a failed or interrupted login.
+ *
  * Pure.
  */
 #pragma once

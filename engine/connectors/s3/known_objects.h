@@ -10,6 +10,9 @@
  * too or missing, or several objects after it were refused. When an object can be fetched again, it
  * waits for the next listing, which tries the refused ones first, so that they are not late.
  *
+ * If the number N of refused objects exceeds 120, they are tried again every N/10 listings, instead
+ * of every 12th. Without s3:ListBucket, AWS reports a missing object as forbidden.
+ *
  * No network, no disk. Owner: one source.
  */
 #pragma once

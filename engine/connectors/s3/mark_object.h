@@ -11,6 +11,11 @@
  * should then expire the noncurrent ones. Ceph and DigitalOcean Spaces reject a quoted ETag, and
  * get it without quotes.
  *
+ * An output must catch up when four sets of files wait, or two of which the first has 8 MiB of
+ * rows. In a cluster, each set of that size counts, and every set if `roll` is a size. With a
+ * `roll` below five seconds, a file can stay open for five seconds while earlier files are
+ * uploaded.
+ *
  * Owner: one output.  @thread the one that publishes its rows
  */
 #pragma once

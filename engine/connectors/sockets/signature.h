@@ -9,6 +9,11 @@
  *
  * Of several signatures one must be right, so that a sender can change its secret.
  *
+ * Slack's TIME is in X-Slack-Request-Timestamp. The standard's ID and TIME are in webhook-id and
+ * webhook-timestamp. These names follow the option `header`: with svix-signature, they are svix-id
+ * and svix-timestamp. With "slack", the job also answers the URL verification, which gives no
+ * record.
+ *
  * Owner: the caller of signature_open. @thread owner only
  */
 #pragma once

@@ -2,6 +2,8 @@
  * A trigger's RAISE(ROLLBACK) would undo the whole transaction for one row, and no savepoint stops
  * it. So if a database has such a trigger, our connection turns its triggers off, and runs
  * temporary copies that say RAISE(ABORT). The database itself is not changed.
+ *
+ * With ten or more triggers, the copies may run in another order.
  */
 #pragma once
 

@@ -4,6 +4,9 @@
  *
  *     12.50   =1250/100        1.5e-7   15E-8        007   ="007"
  *
+ * A text is written so if it is short and has a digit ("1-2", "MAR1"), is "true", or has 12 or more
+ * digits, of which Excel keeps only 15. "42" and "2024-05-13" stay as they are.
+ *
  * Pure. A buffer that reaches its maximum sets its failed flag. @thread any
  */
 #pragma once

@@ -11,6 +11,16 @@
  * with them. So each worker finds the format by itself, wherever its block is, and a file that
  * grows keeps its format.
  *
+ * The header is the line with the names that the script reads. Without such names, a first line of
+ * one field, such as `tags` above `red|blue`, may be a title or the name of the only column:
+ *
+ *     - if there are numbers below the second line, it is a title;
+ *     - if the second line looks like the rows below it, it is the name;
+ *     - otherwise it is skipped with a warning, which suggests the option `columns`.
+ *
+ * Several lines of one field are titles if an empty line follows them, or a table with numbers
+ * below its header, or one with commas. Otherwise they are the rows of a table of one column.
+ *
  * Pure. @thread any
  */
 #pragma once

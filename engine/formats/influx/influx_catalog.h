@@ -2,6 +2,11 @@
  * What clients ask InfluxDB before they write: whether their database or bucket exists. The job
  * takes the points of all databases, so this only keeps the names that clients expect to see.
  *
+ *     /query           SHOW DATABASES, SHOW RETENTION POLICIES (only autogen), SHOW MEASUREMENTS
+ *                      and SHOW SERIES (none), CREATE DATABASE, CREATE or ALTER RETENTION POLICY
+ *     /api/v2/buckets  200, or 201 for a new bucket. One that is asked for by name exists
+ *     /api/v2/orgs     200; likewise
+ *
  * The names are in memory, and their list has a maximum. Pure. @thread any
  */
 #pragma once

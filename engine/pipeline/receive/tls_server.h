@@ -2,6 +2,10 @@
  * The TLS of one listener, whatever its protocol: it takes renewed files, warns before the
  * certificate expires, and counts and reports handshakes.
  *
+ * A handshake is safe from being dropped for 2 s if the listener uses HTTP, or if the job has
+ * already replied to it. If a listener other than HTTP cannot make room at max_clients, it
+ * disconnects the new client before the handshake, and counts it in `refused`.
+ *
  * @thread the loop's
  */
 #pragma once

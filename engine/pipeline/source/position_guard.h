@@ -13,6 +13,10 @@
  * starts only if the command line has emptied the state.
  *
  * job/start/positions.h makes a guard for each source, at a start and in a reload. Pure.
+ *
+ * When a connector in Lua or http_stream reads again without the state, what it has received and
+ * the job has not read is left out, with a warning. A connector with `ack` keeps that input. Of
+ * such sources that a script has removed, a job with state keeps the positions of the last four.
  */
 #pragma once
 

@@ -25,6 +25,9 @@
  * 3 % of a core. An old file that grows there is noticed only in its folder's turn, so the job
  * warns if turns are more than 30 s apart.
  *
+ * Files that are read or deleted cost a batch no time, except with event time, idle = "forever" and
+ * order = "time": then each batch checks every file.
+ *
  * Owner: whoever called folder_tree_open.
  */
 #pragma once

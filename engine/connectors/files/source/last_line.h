@@ -7,6 +7,9 @@
  * XFS, Btrfs, ZFS, F2FS, tmpfs and overlayfs, for the file's owner or with CAP_LEASE. Otherwise the
  * writer is unknown. Only UTF-8 lines of up to 64 KiB are checked for complete JSON.
  *
+ * A record of several lines holds back the watermark while it waits, so it waits 10 minutes at
+ * most.
+ *
  * @thread that of the file source
  */
 #pragma once

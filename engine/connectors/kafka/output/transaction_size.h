@@ -2,6 +2,9 @@
  * How many bytes a transaction takes. A transaction must end before its time-out, also when a quota
  * or a slow network holds it up. So the size falls after a failure, and grows again while
  * transactions are quick. Pure.
+ *
+ * In a cluster, each batch is one transaction. With a low quota, lower the source's
+ * max_bytes_per_batch.
  */
 #pragma once
 

@@ -9,6 +9,21 @@
  * This file has what they share. After any failure the thread drops what is not in the log, and
  * goes on from the log's bookmark, as a start does.
  *
+ * The figures in `stats` and /metrics:
+ *
+ *     slot_retained_bytes       the WAL that the server retains for the slot
+ *     wal_unread_bytes          the WAL that the job has not received
+ *     snapshots, snapshot_rows  tables and rows that were read since the job started
+ *     failed_attempts           failed connections
+ *     failovers                 those that lost no data
+ *     values_escaped            values with a byte that is no character
+ *     values_fetched            large (TOAST) values that the job fetched separately
+ *
+ * A published table must keep its primary key or REPLICA IDENTITY FULL, or the server rejects its
+ * updates. With FULL, PostgreSQL 18 also rejects them if the table gets a virtual generated column.
+ * If a table with a row filter or a column list leaves the publication, the source stops until it
+ * is published again.
+ *
  * Functions return as those of slot.h do. @thread the receiver's
  */
 #pragma once

@@ -13,6 +13,11 @@
  * Compiled once; matching allocates nothing and looks at each byte about once: a field ends at the
  * first place where the pattern's next text occurs (a time field within 128 bytes), and there is no
  * backtracking. Pure. @thread any
+ *
+ * A time field takes only the date in <date:time> <time> and <day:time> <time>, and before a string
+ * field named clock, hour, hms, tod or time_of_day. It takes the zone name of a Go time (+0200
+ * CEST), unless the next field is <_> or <z>, or has zone, tz, abbr, skip, ignore or unused in its
+ * name.
  */
 #pragma once
 

@@ -19,6 +19,16 @@
  *     fieldless_keys  key columns for which the value has no field. In these, the key also wins in
  *                     rows that an earlier script has left
  *
+ * A GENERATED ALWAYS identity takes a row's field only in a new row. In a view, a generated column
+ * is recognized only if the view does not rename it. In SQLite's STRICT tables, a new column has
+ * the type ANY for numbers and times, and INTEGER for booleans. A field that was read as a time
+ * stays a number of milliseconds in such an ANY column, in a column for numbers, and in one that
+ * holds numbers.
+ *
+ * If no row has a field for a NOT NULL column without a default, updates succeed and new rows are
+ * refused. Those updates need missing = "keep" through a view, or with a trigger that runs only
+ * before an INSERT. If a row has two values for one column, the first is written, with a warning.
+ *
  * Owner: one transaction. The next transaction reads the table again, since it may have been
  * altered.
  */

@@ -3,6 +3,13 @@
 ---
 --- Alertmanager knows an alert by its labels. They are made of the key alone, so the row that
 --- resolves an alert has those of the row that began it.
+---
+--- startsAt is the row's `since`, but never in the future. The endsAt of a resolved row is its
+--- `time`, but at least 30 s in the past, in case Alertmanager's clock is behind. A resolved row is
+--- sent even if the function `annotations` fails; its annotation `error` has the reason.
+---
+--- Rows that wait when an output changes to this format get only the labels `job` and `key`, and
+--- expire after Alertmanager's resolve_timeout.
 local abi = require "tidemill.abi"
 local characters = require "tidemill.values.characters"
 local collections = require "tidemill.values.collections"

@@ -1,4 +1,18 @@
 --- The `net` that a connector's functions get.
+---
+---     give      a line break in a record's string becomes a space in JSON, and \n in other text
+---     http      the method is POST with a body, else GET. Repeated headers are joined with commas,
+---               and a compressed body is decompressed
+---     query     the first statement's timeout holds for the whole connection. A `numeric` becomes
+---               a decimal. In PostgreSQL, a statement that returns rows cannot have a WITH that
+---               changes data
+---     mask      returns only the first 64 KiB
+---     count     names consist of a-z, 0-9 and _, also those of gauges
+---     fail      the next attempt comes after 30 s
+---
+--- `why` reports a `read` that calls `net` for 12 times `deadline` without `give` or net.sleep. The
+--- job warns if a first page has a secret of 12 bytes or more. It keeps the positions of the last
+--- few targets too, if they are shorter than 1 KiB.
 local arguments = require "tidemill.connectors.lua.arguments"
 local connect = require "tidemill.connectors.lua.socket"
 local credentials = require "tidemill.connectors.lua.credentials"

@@ -1,4 +1,28 @@
 --- job:poll_http.
+---
+--- Each of these counters in `stats` comes with a warning:
+---
+---     missed_pages       an answer seems to have more pages, but the options lead to none
+---     missed_records     a record has appeared among the older ones of a list that is not
+---                        remembered whole. This is a lower bound, since a deletion hides one
+---     shifted_pages      none of the remembered records is listed any more, the pages have
+---                        shifted past them, or a backlog cannot go on from its last 500
+---     stuck_pages        one cursor value fills a page; the job goes on after that value
+---     short_overlaps     more records came within `overlap` than the job remembers
+---     unordered_pages    the API ignores `parameter`, or the list shows no order
+---     expired_pages      a poll had to go back because a token has expired
+---     empty_pages        100 empty pages in a row name a next one
+---     edited_records     a record was edited in its place, and is not given again
+---     equal_records      records with the same text may have been taken for each other
+---     repeated_records   a record is given again: it was edited and there is no `key`, or it is
+---                        one of the last 500 texts that have left the list or were replaced
+---     stale_versions     an old version has come after a newer one
+---     changed_last_rows  the last records that were read have all changed or are gone
+---
+--- With `key`, a cursor whose name has "creat" or "insert" is not a time of change. A field that
+--- differs in each answer, such as an age, is left out when records are compared. In a list that is
+--- not remembered whole and has page numbers or offsets, deleting more than two pages of records
+--- between two polls can hide new ones.
 local answers = require "tidemill.connectors.poll_http.answers"
 local editions = require "tidemill.api.editions"
 local hearing = require "tidemill.connectors.poll_http.hearing"

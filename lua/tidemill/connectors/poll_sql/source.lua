@@ -4,6 +4,19 @@
 --- are written `overlap` later. When the transactions of that moment have ended, one more pass up
 --- to `top` settles them. Until that pass, rows are given as they appear and remembered, as far as
 --- there is room. The others wait for it.
+---
+--- With a numeric cursor, only transactions count that have written data or used a sequence. With
+--- any other, all but pg_dump count, because now() is the time at which a transaction began.
+---
+--- Each of these counters in `stats` comes with a warning:
+---
+---     long_transactions    a transaction has been open for twice `overlap`
+---     passed_transactions  one is still open after `max_wait`, so its rows may be missed
+---     missed_rows          rows have appeared before the position; a lower bound
+---     null_cursors         a cursor or key is NULL; checked at a connection and each 60th poll
+---     cursor_went_back     the table's last row is before the position
+---     changed_last_rows    the last three rows that were read have all changed
+---     rows_with_bytes      a BLOB has bytes that are not UTF-8
 local cursor = require "tidemill.connectors.lua.cursor"
 local digest = require "tidemill.connectors.lua.digest"
 local forms = require "tidemill.connectors.poll_sql.forms"

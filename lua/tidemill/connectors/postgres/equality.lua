@@ -4,6 +4,11 @@
 --- A type is written as follow/column_types.h says: "citext[] AaBb". As in SQL, the rule depends on
 --- all types that meet in a key: citext ignores case, but not when it is compared with text.
 --- Keys of no known type, such as those of events, follow the others as a literal does.
+---
+--- A float and another number are compared as double precision. char(n) and varchar ignore blanks
+--- at the end. A local time is in the server's TimeZone. inet and cidr are compared as addresses. A
+--- uuid equals a text in any case, with or without dashes and braces. Domains, arrays and keys of
+--- several columns follow these rules in each part.
 local abi = require "tidemill.abi"
 local marks = require "tidemill.values.marks"
 local numbers = require "tidemill.values.numbers"
