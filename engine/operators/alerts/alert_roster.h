@@ -7,6 +7,17 @@
  *     keys_since    the column that says from when a key should send
  *     keys_list     encoded keys in hex, each ended by a blank
  *
+ * The silence of a key that has never sent counts from the first of these that applies:
+ *
+ *     keys_since has a time        that time, even long before the input begins
+ *     there is no event time       the first batch in which the key is listed
+ *     listed at the first start    the alert's earliest record; in a cluster, the first watermark
+ *                                  or an earlier record of the key's shard
+ *     added later                  the watermark at that moment
+ *
+ * The first and the third case do not depend on batches; in a cluster, only the first. If the
+ * option `keys` is removed, only the keys that have never sent are forgotten.
+ *
  * @thread the host's worker; alert_has_roster: the coordinator too
  */
 #pragma once

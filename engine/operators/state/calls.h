@@ -10,6 +10,15 @@
  * (mill_call_next). When the chunk has STAGE_CHUNK_GROUPS_MAX groups, the stage takes the states
  * over, and another *round* begins.
  *
+ * Rare cases of state.time and of timeouts:
+ *   - In order of arrival, a timer in the past sees its own time. With event time, a timeout sees
+ *     the later of the watermark at the start of the batch and the time of the key's latest record.
+ *   - In order of time, a timer in the past sees the time of the previous call. The timeout of a
+ *     key from `initial` starts with the first record.
+ *   - With --once, the clock is frozen, but keys that were due at the start still time out.
+ *   - After a reload has changed `order`, a key's timeout restarts at its next record, or at the
+ *     time when it would have expired.
+ *
  * After an error the loop may go back to an earlier call of the same key (struct mill_trial). So
  * the cursor before each call of the round is kept.
  *

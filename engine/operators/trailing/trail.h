@@ -8,6 +8,10 @@
  * empty. The key's deadline is the end of the last window that has its latest record. In a window
  * of rows it is the end of the ttl, if there is one.
  *
+ * A new ttl applies at once, except to keys that are forgotten already. A key that was stored
+ * without a ttl stays on disk until its next record. With a new half_life, an average continues
+ * from its value, and the job warns.
+ *
  * Functions return as those of last_seen.h. @thread the host's worker; trail_value_*: any
  */
 #pragma once
