@@ -11,6 +11,7 @@ local fingerprint = require "tidemill.compile.fingerprint"
 local graph = require "tidemill.compile.graph"
 local job_module = require "tidemill.api.job"
 local library = require "tidemill.analysis.library"
+local list_keys = require "tidemill.compile.list_keys"
 local literals = require "tidemill.compile.literals"
 local old_names = require "tidemill.api.old_names"
 local quotients = require "tidemill.compile.quotients"
@@ -256,6 +257,7 @@ function M.plan(spec)
    made.files, made.texts = attachments.lua_files(spec), {}
    for i, file in ipairs(made.files) do made.texts[i] = file.text end
    shifted_keys.check(made)
+   if not spec.fingerprint then list_keys.check(made) end
    check_allowed(made, spec.allowed)
    ask_for_headers(made, spec)
    tell_longest_idle(made)

@@ -21,6 +21,11 @@ return {
          v2 = "it names the step in the script, as messages do.",
          write = "Use that name in queries, and under `-- dead` in golden cases.",
       },
+      list_key_fields = {
+         of = "`key.name`, where the key is a list of fields",
+         v1 = "it is `nil`, with a warning.", v2 = "it is refused.",
+         write = "Read the part by its number, as in `key[1]`.",
+      },
       key_by_on_pairs = {
          of = "`key_by` on pairs",
          v1 = "the value becomes the list `{key, value}`, and the window is dropped.",
