@@ -1,6 +1,7 @@
 --- changes: an event for each changing row that comes, changes or goes
 --- (engine/operators/changes/changes.c).
 local abi = require "tidemill.abi"
+local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local options = require "tidemill.api.options"
@@ -42,7 +43,37 @@ function M.add_versions(stream)
    return stages.add_node(stream, node)
 end
 
-M.methods = { changes = changes }
+local NO_KEY = "changes: these rows have no key, so after %s, an update may come as a "
+   .. "withdrawal and an insert. Keep them as pairs, or put key_by before it, with what identifies "
+   .. "a row"
+
+--- Whether a key that loses one row and gains another in a batch is updated.
+---@param input table
+---@return boolean
+local function goes_by_key(input)
+   local rows_of_input = input.changes
+   if not input.keyed then
+      local step = rows_of_input.renamed_by
+      if step then editions.refuse("changes_by_key", NO_KEY:format(step)) end
+      return false
+   end
+   if rows_of_input.renamed_by or rows_of_input.shares_keys then
+      return editions.follows("changes_by_key")
+   end
+   return editions.follows_in_data("changes_by_key")
+end
+
+M.methods = {}
+
+---@param stream table
+---@param given nil
+---@return table node
+function M.methods.changes(stream, given)
+   local node = changes(stream, given)
+   node.reports_changes, node.is_by_key = true, goes_by_key(stream.node)
+   return node
+end
+
 M.gives_changes, M.passes_keys = true, true
 
 ---@param node table
@@ -50,8 +81,21 @@ M.gives_changes, M.passes_keys = true, true
 function M.describe(node)
    return {
       has_state = true,
-      settings = { tells_time = not node.key_of, has_open_windows = node.has_open_windows },
+      settings = {
+         tells_time = not node.key_of, has_open_windows = node.has_open_windows,
+         is_by_key = node.is_by_key,
+         warns = node.reports_changes and node.input.keyed and not node.is_by_key,
+      },
    }
+end
+
+---@param t table compile/lineage.lua
+---@param node table
+---@param row table
+---@return table row
+function M.lineage(t, node, row)
+   local given = t:any_stage(node, row)
+   return node.reports_changes and t.as_change(given, row.key) or given
 end
 
 --- A node with `key_of` leads rows through another stage (passing.lua). With `marks_rows`, its

@@ -9,6 +9,8 @@
 ---     dropped_by    the kind of an operator since the producer that may give nothing for a row
 ---     has_events    a union has added events to the rows
 ---     shares_keys   several rows may have the same key and window
+---     renamed_by    a step since which a row may get another id, although it keeps its key: it is
+---                   withdrawn and added in one batch
 ---     never_go      the producer withdraws no row
 ---     expire_in     a running() with a ttl before it. Outputs keep the rows that it forgets...
 ---     undone_by     ...unless this step has taken them for withdrawn
@@ -102,7 +104,7 @@ end
 local OF_ALL = { "is_released", "is_plain", "never_go" }
 local OF_ANY = {
    "is_corrected", "dropped_by", "shares_keys", "is_mapped", "expire_in", "undone_by", "awaits",
-   "closed_in",
+   "closed_in", "renamed_by",
 }
 
 --- What the changing rows of several streams have in common.
@@ -162,6 +164,13 @@ local function note_moment(node, changes, job)
    if moment.awaits then changes.awaits, changes.never_go = true, nil end
 end
 
+--- Note that the step which is being added may give a row another id.
+---@param changes table
+---@param name string of the step
+function M.note_renaming(changes, name)
+   changes.renamed_by = ("%s at %s"):format(name, caller.line())
+end
+
 --- Whether each row stays one row, with its key.
 ---@param operator table
 ---@return boolean
@@ -176,7 +185,9 @@ local function note_reshaping(node, operator, changes)
    local moves_rows = node.inputs or not is_one_to_one(operator) and not node.stands_for
    if moves_rows then changes.shares_keys = true end
    if node.fn then changes.is_mapped = true end
-   if operator.role == "flat" then changes.dropped_by = step_names.of(node) end
+   if operator.role ~= "flat" then return end
+   changes.dropped_by = step_names.of(node)
+   if not node.stands_for then M.note_renaming(changes, changes.dropped_by) end
 end
 
 ---@param node table
@@ -198,7 +209,10 @@ end
 ---@return string
 local function way_on(node)
    local way = "Put updates() before it for each new version, or changes() for the old and the new"
-   if not (node.ranks_batch or node.combines_batch) then return way end
+   if not (node.ranks_batch or node.combines_batch) then
+      return way .. ". To go through a key's current rows, write :running():list(), and sort the "
+         .. "list in flat_map_values"
+   end
    return way .. (node.ranks_batch and ". The largest of all current rows are :top_keys(n)"
       or ". For all current rows, write :running() and an aggregate")
       .. "; for the new versions of one batch, put :per_batch() first"

@@ -60,8 +60,9 @@ local stream = {
       example = 'events:stamp("changed_at")', page = PAGE .. "#stamp", depends_on = "batches",
    },
    changes = {
-      summary = "Turns changing rows into events: a record `{key =, old =, new =}` for each row "
-         .. "that is inserted, updated or withdrawn.",
+      summary = "Turns changing rows into events: a record `{key =, old =, new =}` for each key "
+         .. "whose row is inserted, updated or withdrawn in a batch. Compare `old` and `new` to "
+         .. "report a transition.",
       parameters = {}, result = STREAM, example = "amounts:running():sum():changes()",
       page = PAGE .. "#back-to-events", depends_on = "batches",
    },
@@ -128,6 +129,12 @@ return {
          of = "an output without a key, of records that can be withdrawn",
          v1 = "it never shows that a record is withdrawn.", v2 = "it is refused.",
          write = "Give it pairs or a key, or put `updates()` or `changes()` before it.",
+      },
+      changes_by_key = {
+         of = "`changes()`, if a key loses a row and gains another, as in an outer join",
+         v1 = "it emits a withdrawal and an insert, with a warning.",
+         v2 = "it emits one update. After such a join or a flat step, it needs pairs.",
+         write = "To tell apart rows that share a key, give each a key of its own.",
       },
       latest_of_rows = {
          of = "`latest()` of changing rows that may share a key",

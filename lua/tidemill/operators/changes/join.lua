@@ -220,7 +220,8 @@ function M.node(name, left, right, keeps, spans_batches)
    local for_ms = node.by_window and both.for_ms or math.huge
    if not events then
       node.changes = { for_ms = for_ms, shares_keys = both.shares_keys or both.has_events }
-      node.changes.never_go = pairs_stay(both, keeps)
+      node.changes.never_go, node.changes.renamed_by = pairs_stay(both, keeps), both.renamed_by
+      if keeps[1] or keeps[2] then inference.note_renaming(node.changes, name) end
       pass_expiry(node, name)
    end
    if node.by_window then

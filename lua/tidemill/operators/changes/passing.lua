@@ -29,6 +29,19 @@ local function complete(node, like, base)
    return node
 end
 
+--- Put a stage after changing rows with keys of their own, which gives each key a lasting id.
+---@param input table
+---@param name string of the step that needs it
+---@return table node
+function M.with_lasting_ids(input, name)
+   local node = shown.latest_of(input)
+   node.input, node.changes.closed_in = input, input.changes.closed_in
+   local like = setmetatable({ kind = name, title = name }, { __index = input })
+   complete(node, like, "keys of " .. name)
+   node.line = nil
+   return node
+end
+
 --- The two stages with nothing between them, for a step that works in the second. That one is the
 --- step's own, and the first is derived for it.
 ---@param input table the node with the changing rows

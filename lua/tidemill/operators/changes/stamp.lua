@@ -73,6 +73,13 @@ local function key_of_record(v) return { check_record(v) or false, false } end
 ---@param name string
 ---@return table stream
 local function stamp_rows(stream, name)
+   local renamed_by = stream.node.changes.renamed_by
+   if renamed_by and (stream.node.changes.shares_keys or not stream.node.keyed) then
+      options.fail("stamp: after %s, it cannot tell a row that has moved from a new one. Give each "
+         .. "row a key of its own, and put :running():last() before it", renamed_by)
+   elseif renamed_by then
+      stream = stages.add_node(stream, passing.with_lasting_ids(stream.node, "stamp"))
+   end
    local input = stream.node
    local before, node = passing.around(input, "stamp", input.keyed and key_of_pair or key_of_record)
    node.kind, node.variant, node.stamp_field = "stamp", STAGE, name

@@ -228,7 +228,9 @@ function M.restore(matches, left, right, given)
       restore = make_restorer(given.as, unwraps), computes = { given.as or false, unwraps },
    })
    if restored.node.changes and left.changes and right.changes then
-      restored.node.changes.shares_keys = left.changes.shares_keys or right.changes.shares_keys
+      local changes = restored.node.changes
+      changes.shares_keys = left.changes.shares_keys or right.changes.shares_keys
+      if unwraps then changes.renamed_by = matches.node.changes.from end
    end
    return left.keyed and restored or restored:values()
 end

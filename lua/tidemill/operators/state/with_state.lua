@@ -218,6 +218,18 @@ local function sets_timers(f, seen)
    return false
 end
 
+--- A table shows a change at once. Its notice should not come max_delay later unless that is meant.
+---@param input table
+local function refuse_waiting_changes(input)
+   for _, stage in ipairs(time_order.stages_before(input, {})) do
+      if stage.reports_changes then
+         editions.refuse("state_in_time_order", "map_with_state: each change would wait until "
+            .. 'event time has passed it. To handle it at once, write { order = "arrival" }; for '
+            .. 'timers in event time, write { order = "time" }')
+      end
+   end
+end
+
 local methods = {}
 
 function methods.map_with_state(stream, f, given)
@@ -226,6 +238,7 @@ function methods.map_with_state(stream, f, given)
    local checked = options.check("map_with_state", OPTIONS, given)
    if not checked.order and stream.node.event and editions.follows("state_in_time_order") then
       checked.order = "time"
+      refuse_waiting_changes(stream.node)
    end
    local emits = debug.getinfo(f, "u").nparams > 3
    local is_by_clock = checked.timeout and checked.order ~= "time"
