@@ -16,6 +16,7 @@
 #define MARKS_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 /* How far to look for the next timer. Further on, the walk could meet many removed ones. */
 #define LOOK_AHEAD_MS ((uint64_t)3600 * 1000)
+#define OLD_INPUT_MS  ((int64_t)24 * 3600 * 1000)
 
 enum { OF_NOTE = 'n', OF_ROWS = 'r', OF_TIMERS = 't' };
 /* The inputs of `marks`. The first that an id has decides. */
@@ -494,12 +495,31 @@ static int read_marks(void *context, struct merge *m, struct error *e)
     return rc == 0 ? stage_chunk_flush(r->c, e) : rc;
 }
 
+/* Warn if new rows keep coming from long ago, and the clock has passed a time that the input has
+ * not. A first batch or a backlog is only history on its way to the present. */
+static void doubt_old_input(const struct reruns *r)
+{
+    const struct stage_task *t = r->c->task;
+    bool is_live = r->stored.size > 0 && !r->c->gives_all && stage_timers_ms(t) == t->clock_ms;
+    if (!is_live || r->c->stage->event_count == 0 || t->largest_ms <= 0 ||
+        t->moment.time_ms - t->largest_ms < OLD_INPUT_MS ||
+        r->c->h->given.passed_ms <= (uint64_t)t->largest_ms) {
+        return;
+    }
+    mill_doubt("old input",
+               "mill.passed and mill.today go by the machine's clock, but new records are more "
+               "than a day old. So a time counts as passed before the input has reached it. To try "
+               "the job on old data, run it with --clock manual --clock-start TIME; for a deadline "
+               "in event time, use alert { since =, hold = }");
+}
+
 int reruns_close(struct reruns *r, int rc, struct error *e)
 {
     if (r == NULL) {
         return rc;
     }
     struct given_rows *given = &r->c->h->given;
+    doubt_old_input(r);
     if (rc == 0 && r->marks_taken) {
         check(r->c->group_count == 0);
         struct host_counts *counts = &r->c->h->counts;

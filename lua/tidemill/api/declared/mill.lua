@@ -99,8 +99,9 @@ return {
             page = "clock.md#the-time-in-a-script",
          },
          passed = {
-            summary = "Returns whether the job's clock has reached a time. A changing row is "
-               .. "computed again at that moment. A null never passes.",
+            summary = "Returns whether the machine's clock has reached a time, whatever the event "
+               .. "time is. A changing row is computed again at that moment. A null never passes. "
+               .. "For a deadline in event time, use `alert` with `since` and `hold`.",
             parameters = { { "time", "number|string|nil", "as for `mill.time`" } },
             result = "boolean",
             example = "subscriptions:filter(function(_, s) return not mill.passed(s.ends) end)",
