@@ -23,7 +23,10 @@ local function describe_holder(holder, limit_ms)
    if holder.place == "not looked at" then
       return seen .. ", and it has not been looked at since it was last at its end"
    end
-   if limit_ms >= NEVER then return seen .. '; idle = "forever" waits for it' end
+   if limit_ms >= NEVER then
+      return seen .. '; idle = "forever" waits for it. If it is a file that will not grow, and the '
+         .. 'names of the files sort by time, give the source order = "name"'
+   end
    return ("%s; it holds the watermark until it has been idle for %s (now %s)"):format(seen,
       duration(limit_ms), duration(holder.idle_ms))
 end

@@ -101,7 +101,9 @@ end)]],
          },
          map_with_state = {
             summary = "Calls `f(key, value, state)` for each pair, timer and timeout. Emits the "
-               .. "result of `f`, or the records that `f` passes to its fourth parameter, `emit`.",
+               .. "result of `f`, or the records that `f` passes to its fourth parameter, `emit`. "
+               .. "The state has the methods `get`, `update` and `remove`, and `wake_at` for "
+               .. "timers.",
             parameters = {
                { "f", "fun(key: tidemill.Value, value: tidemill.Value, state: tidemill.State, "
                   .. "emit: fun(record_or_key: tidemill.Value, value?: tidemill.Value)): "

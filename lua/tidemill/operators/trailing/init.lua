@@ -36,7 +36,7 @@ return {
          over = {
             summary = "Creates a trailing window for each pair: the records with the same key in "
                .. "the last `size` of event time, or the last `rows` of them. An aggregate, such "
-               .. "as `:count()`, must follow.",
+               .. "as `:count()`, must follow. Each pair's value becomes `{record =, result =}`.",
             parameters = {
                { "size?", "string", 'A duration such as `"1h"`. Omit it to give `rows`.',
                   can_be_skipped = true },
