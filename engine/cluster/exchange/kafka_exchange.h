@@ -13,9 +13,9 @@
  * Messages of changing rows (pipeline/flow/change.h) have version 2, and all others version 1. They
  * have a u8 before the entries: 1 if the message begins within a group, plus 2 if it ends so.
  *
- * A reader must get all changes of a row in one epoch, so messages end between groups. Only a very
- * large group is split (GROUP_MESSAGES). The receiver then holds all messages of that shard,
- * without advancing its offset, until every split group is complete.
+ * A reader must get all changes of a row in one epoch, so messages end between groups. A group is
+ * split only when its message reaches 8 MiB, 16 times the usual size. The receiver then holds all
+ * messages of that shard, without advancing its offset, until every split group is complete.
  *
  * Owner: the coordinator. kafka_exchange_send runs in the background.
  */
