@@ -119,6 +119,11 @@ static void add_why_late(const struct job *job, const struct reason *reason, str
     if (corrects) {
         (void)!buffer_append_text(
             b, ". The windows had expired; a larger correct_for keeps later ones longer");
+        if (settings_flag(&g->stages[graph_stage_of(g, reason->operator_id)].settings,
+                          "expires_late")) {
+            (void)!buffer_append_text(
+                b, ". Rows that a ttl before it expires count as late too, and change no result");
+        }
     }
     if (reason->cause.watermark_ms > 0 && (!corrects || reason->cause.mover == MOVED_BY_RECORD)) {
         times_add_cause(job, &reason->cause, b);

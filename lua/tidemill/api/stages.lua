@@ -50,6 +50,7 @@
 ---     follows_input   it keeps nothing between batches but what its input has
 ---     outlives_rows   it reads changing rows, and keeps what they gave when they are settled
 ---     precedes_owner  it is derived for the stage that reads it, and begins again with that one
+---     expires_late    a ttl before it withdraws rows from its final windows, for the warning
 ---     rows_wait       what its rows wait for besides the watermark, for `tidemill why`
 ---     more_detail     is added to the options that its state depends on (flow/identity.h)
 ---     is_symmetric    its two inputs may change places. Its head then gets `is_mirrored`

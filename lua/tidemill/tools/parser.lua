@@ -314,8 +314,8 @@ local function add_run(parser)
    run:option("--cut", "With --once: `time` also ends batches at the batch interval.")
       :choices { "time" }
    run:option("--clock", "machine: real time; virtual: time advances without waiting; or manual: "
-      .. "time is frozen until `tidemill advance`."):choices { "machine", "virtual", "manual" }
-      :default("machine")
+      .. "time is frozen until `tidemill advance`, but a reload runs one batch.")
+      :choices { "machine", "virtual", "manual" }:default("machine")
    run:option("--clock-start", "With --clock manual: start the clock at this time, such as "
       .. "2026-01-01T00:00:00Z, unless the job's last batch is later."):argname("TIME")
       :convert(start_ms_of)

@@ -5,6 +5,7 @@
 --- store's state was built by it, the node loses `reads_changes` when its loops are made.
 local accumulators = require "tidemill.api.stages.accumulators"
 local groups = require "tidemill.api.stages.groups"
+local expiry = require "tidemill.operators.changes.expiry"
 local history = require "tidemill.operators.changes.history"
 local inference = require "tidemill.operators.changes.inference"
 local inputs = require "tidemill.api.inputs"
@@ -78,6 +79,9 @@ function M.adapt(node, input, is_new)
    if is_released then node.former_stage, node.review = node.stage, history.review_aggregate end
    node.stage = node.merges_windows and "changing_sessions" or "changing_aggregates"
    node.reads_changes, node.computes = true, computes_of(node)
+   local correct_for = node.window.correct_for
+   node.expires_late = expiry.doubt(input, "the aggregate at %s loses it",
+      correct_for and correct_for + (node.window.size or 0))
    if not is_endless or parts.use_time(node) then inputs.keep_row_times(input) end
    if not is_endless then return adapt_window(node, input, is_released) end
    if node.ttl then refuse_ttl(input, is_released) end
@@ -124,7 +128,7 @@ function M.describe(node)
       settings = {
          parts = parts.tags(node), top_count = node.n, has_ties = node.ties,
          drops_final_rows = node.wants_settled,
-         fold_version = node.version,
+         fold_version = node.version, expires_late = node.expires_late,
          expires = has_windows, waits = waits, has_deadlines = node.merges_windows,
          closes = waits or has_windows and not window.correct_for,
          outlives_rows = outlives_rows(node), may_begin_late = node.merges_windows or nil,

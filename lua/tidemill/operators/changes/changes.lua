@@ -2,6 +2,7 @@
 --- (engine/operators/changes/changes.c).
 local abi = require "tidemill.abi"
 local editions = require "tidemill.api.editions"
+local expiry = require "tidemill.operators.changes.expiry"
 local groups = require "tidemill.api.stages.groups"
 local inference = require "tidemill.operators.changes.inference"
 local options = require "tidemill.api.options"
@@ -71,6 +72,7 @@ M.methods = {}
 function M.methods.changes(stream, given)
    local node = changes(stream, given)
    node.reports_changes, node.is_by_key = true, goes_by_key(stream.node)
+   expiry.doubt(stream.node, "changes() at %s reports it")
    return node
 end
 

@@ -8,8 +8,8 @@ local stream = {
       options = {
          ttl = {
             type = "duration", min = 1, default = "forever", forever = true,
-            help = "Withdraws a key's row after this long without a record. Uses event time if "
-               .. "the stream has it, and otherwise the clock.",
+            help = "Withdraws a key's row after this long without a record, also from all later "
+               .. "results. Uses event time if the stream has it, and otherwise the clock.",
          },
       },
       example = 'amounts:latest { ttl = "10m" }', page = PAGE .. "#latest",

@@ -83,7 +83,8 @@ local stream = {
          ttl = {
             type = "duration", min = 1, default = "forever", forever = true,
             help = "Deletes the state of a key that has no record for longer than this, so its "
-               .. "next record starts from zero. Measured in event time if the stream has one, "
+               .. "next record starts from zero. Outputs keep its row, but later aggregates lose "
+               .. "it, and `changes` reports it. Measured in event time if the stream has one, "
                .. "otherwise by the clock.",
          },
       },
