@@ -181,6 +181,20 @@ local function way_from_windows(node)
       .. "latest()"
 end
 
+--- Without their windows, final results look like the rows of a table. But they are events.
+---@param name string
+---@param side table whose events meet the rows of their batch
+---@param other table
+local function doubt_final_results(name, side, other)
+   local stage = side.stage and side or side.last_stage
+   local are_final = stage and stage.window and stage.windowed and not stage.changes
+   if side.windowed or not are_final then return end
+   inference.note(side.job, "%s: each result of %s is checked only once, when its window closes, "
+      .. "so a later change in %s does not correct it. To follow such changes, put :latest() "
+      .. "before it. If one check is meant, add -- lint: ignore T114", name, step_before(stage),
+      producer_of(other))
+end
+
 --- Warn if the results of closed windows stay in the join.
 ---@param node table
 ---@param name string
@@ -230,6 +244,7 @@ function M.node(name, left, right, keeps, spans_batches)
       choose_time(node, name, spans_batches)
    end
    doubt_windows(node, name)
+   if events then doubt_final_results(name, sides[events], sides[3 - events]) end
    inference.need_withdrawals(left)
    inference.need_withdrawals(right)
    return node

@@ -38,7 +38,8 @@ end
 for name, which in pairs { where_in = "a match", where_not_in = "no match" } do
    stream[name] = {
       summary = ("Keeps the rows that have %s among the keys of another stream. Each comes once, "
-         .. "and unchanged."):format(which),
+         .. "and unchanged. Changing rows follow the other stream; an event, or a window's final "
+         .. "result, is checked only when it comes."):format(which),
       parameters = {
          { "other", STREAM, "A stream of pairs." },
          { "on?", ON, "The field, fields or function to look up; by default, the row's key." },
