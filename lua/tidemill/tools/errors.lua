@@ -14,10 +14,18 @@ local function print_failure(e)
    if e.kept_in then printing.line("   kept in " .. e.kept_in) end
 end
 
-local function print_errors(answer)
-   if #answer == 0 then
-      printing.line("no record has failed or been late since the script started")
+--- What to say if a running job has no errors. It only counts the records of late_records().
+local function describe_no_errors(data)
+   local late = 0
+   for _, operator in ipairs((engine.ask(data, "stats", {}) or {}).operators or {}) do
+      late = late + (operator.late or 0)
    end
+   if late == 0 then return "no record has failed or been late since the script started" end
+   return ("no record has failed since the script started; late records: %s, see `tidemill stats`")
+      :format(count(late))
+end
+
+local function print_errors(answer)
    for _, e in ipairs(answer) do
       if e.hinders == nil then print_failure(e) else printing.trouble(e) end
       for _, kept in ipairs(e.letters or {}) do
@@ -67,6 +75,7 @@ function M.errors(options)
    elseif #answer == 0 and not is_running then
       printing.line("the job does not run, and no dead letters wait")
    else
+      if #answer == 0 then printing.line(describe_no_errors(options.data)) end
       print_errors(answer)
       if text then printing.line(text) end
    end

@@ -20,6 +20,11 @@ describe("errors", function()
 
    it("says that there are none", function()
       local _, out = run("errors", {})
-      assert.matches("^no record has failed", out)
+      assert.matches("^no record has failed or been late", out)
+   end)
+
+   it("does not deny the late records that the script has taken", function()
+      local _, out = run("errors", { operators = { { late = 2 }, {} } })
+      assert.matches("^no record has failed since the script started; late records: 2", out)
    end)
 end)

@@ -78,8 +78,9 @@ return {
             groups = { "times" },
             options = {
                max_delay = { type = "duration", default = "0s", min = 0,
-                  help = "How far a record's time may be behind the latest time seen without the "
-                     .. "record being late." },
+                  help = "How long windows, joins and timers wait for records that are behind the "
+                     .. "latest time seen. It rejects nothing by itself: an older record still "
+                     .. "counts in `running()`, or while its window is open." },
                idle = { type = "duration", forever = true, takes_never = true, default = "30s",
                   help = "Stops waiting for a partition that has delivered no records for this "
                      .. "long, and [lets the clock close windows](event-time.md#silence)." },

@@ -176,7 +176,8 @@ end)]],
                      .. "the watermark has passed it.",
                },
                take_late = {
-                  type = "duration", min = 0, otherwise = "long enough for the following window",
+                  type = "duration", min = 0,
+                  otherwise = "long enough for the following window; `within` before `running()`",
                   help = "How far behind the watermark a record may be. Each key is kept for this "
                      .. "time in addition to `within`.",
                },
@@ -237,7 +238,8 @@ end)]],
          wake_at = {
             summary = "Sets a timer: when event time reaches `time`, the function is called for "
                .. "this key with a `nil` value. A stream without event time uses the clock. The "
-               .. "key must have a state.",
+               .. "key must have a state. Records of the same time come first. Count from "
+               .. "`state.time`: a window's result has the time 1 ms before the window's end.",
             parameters = {
                { "time", "number|nil", "in ms since 1970; `nil` cancels the timer" },
                { "name?", VALUE, "anything that can be a key; a key has one timer of each name" },

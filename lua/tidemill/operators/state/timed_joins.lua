@@ -117,6 +117,17 @@ local function drops_missed(input, within)
 end
 
 --- Records that are equal by f, each once.
+--- Before running(), no window says what is late. A script that lists its late records expects
+--- max_delay to say it.
+---@param node table of drop_duplicates
+local function doubt_late_records(node)
+   if not (node.takes_late_for_all and node.late_readers) or node.is_late_doubted then return end
+   node.is_late_doubted = true
+   doubts.at_start(node, "drop_duplicates: before running(), it passes records that are later "
+      .. "than max_delay by up to `within`, and late_records() lacks them. To reject and list "
+      .. 'them, write take_late = "0s"; to count them, give take_late a duration')
+end
+
 function M.METHODS.drop_duplicates(stream, f, given)
    inputs.check_records("drop_duplicates", stream.node)
    if field_names.is_options(f) then
@@ -145,8 +156,11 @@ function M.METHODS.drop_duplicates(stream, f, given)
    function node.wait_for(ms)
       if node.refuses_late and not checked.take_late then
          node.takes_late = math.max(node.takes_late or 0, ms or within or 0)
+         node.takes_late_for_all = node.takes_late_for_all or not ms
+         doubt_late_records(node)
       end
    end
+   node.on_late_reader = doubt_late_records
    return node, before
 end
 

@@ -7,7 +7,8 @@
 ---     input ─┬─ stage
 ---            └─ late_records ─ union with those of other stages
 ---
---- Its node has `late_for`, the stage's node, which lists such nodes in `late_readers`.
+--- Its node has `late_for`, the stage's node, which lists such nodes in `late_readers`, and
+--- may have a function `on_late_reader`.
 local inputs = require "tidemill.api.inputs"
 local key_periods = require "tidemill.api.stages.key_periods"
 local options = require "tidemill.api.options"
@@ -105,6 +106,7 @@ local function add_reader(stream, stage, input)
    late.node.event = nil -- they would be late again
    stage.late_readers = stage.late_readers or {}
    table.insert(stage.late_readers, late.node)
+   if stage.on_late_reader then stage.on_late_reader(stage) end
    return late
 end
 
@@ -122,7 +124,9 @@ local function method(stream, given)
    end
    if not found[1] then
       options.fail("late_records: no record can be late for a step before it. Call it after a "
-         .. 'step that waits for the watermark, as in :tumbling("1m"):count():late_records()')
+         .. 'step that waits for the watermark, as in :tumbling("1m"):count():late_records(). To '
+         .. "reject all records that are later than max_delay, and pass the others at once, call "
+         .. 'it after :drop_duplicates("id", { within = "1h", take_late = "0s" })')
    elseif not found[2] then
       return nil, found[1]
    end
