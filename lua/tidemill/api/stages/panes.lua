@@ -48,8 +48,9 @@ end
 ---@param node table
 ---@return tidemill.Bound? bound nil: its windows do
 function M.bound(node)
-   if node.window.is_endless then return { ms = node.ttl, option = "ttl" } end
-   return node.fill_bound
+   if not node.window.is_endless then return node.fill_bound end
+   return { ms = node.ttl, option = "ttl",
+      advice = "set the option ttl, if later aggregates may lose old rows" }
 end
 
 --- Make the functions that find slots by pane and key, or by pane, key and value.

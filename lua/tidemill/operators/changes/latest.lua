@@ -89,7 +89,8 @@ local function bound_of(node)
    if node.windowed or node.reads_changes then return nil end
    return node.reads_envelopes
       and { advice = "it keeps each row of its table: delete old rows there" }
-      or { ms = node.ttl, option = "ttl" }
+      or { ms = node.ttl, option = "ttl",
+         advice = "set the option ttl, if old rows may be deleted from all results" }
 end
 
 ---@param node table

@@ -100,7 +100,8 @@ local stream = {
    },
    top_keys = {
       summary = "Keeps the `n` largest results of each tumbling or sliding window, largest first. "
-         .. "After `running()` or other changing rows, it ranks all current rows.",
+         .. "After `running()` or other changing rows, it ranks all current rows. On a tie, the "
+         .. "smaller key comes first.",
       parameters = {
          { "n", "integer", "How many keys, up to 1,000,000." },
          { "f?", "table|" .. READER, "The name of a field, or a function that "
@@ -241,7 +242,8 @@ local windows = {
       page = "percentiles.md#histograms",
    },
    summarize = {
-      summary = "Emits a row of several aggregates for each key and window.",
+      summary = "Emits a row of several aggregates for each key and window, such as `mill.count`, "
+         .. "`sum`, `avg`, `min`, `max`, `first`, `last`, `distinct` and `percentile`.",
       parameters = {
          { "aggregates", "table<string, tidemill.Native>", "Up to 50 aggregates, by field name." },
       },
