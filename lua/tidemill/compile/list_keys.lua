@@ -10,7 +10,7 @@ local terms = require "tidemill.compile.terms"
 local M = {}
 
 local MAKES_KEYS = { key_by = true, map_keys = true, map_to_pair = true }
-local TEXT = "%s: %s: the key is the list { %s }, so its field %s is nil. Read its part [%d]"
+local TEXT = "%s: %s: the key is the list { %s }, so its field %s is nil. %s"
 
 ---@param node table
 ---@return boolean
@@ -35,32 +35,69 @@ local function mark(key, names_of)
    return terms.table(parts, symbol)
 end
 
---- Return the name that a term reads from a marked list, with its place and the names of all parts.
+---@class tidemill.ListKeySearch
+---@field job table
+---@field names_of table<table, string[]> the names of the parts of each list, by its symbol
+---@field seen table<table, true>
+
+--- The names of the parts, if a term is a marked list, its symbol, or the key in an event.
 ---@param term table
----@param names_of table<table, string[]>
----@return string? name, integer? index, string[]? names
-local function find_read(term, names_of)
-   if term.op ~= "field" then return nil end
-   local of = term[1]
-   local changed_key = of.op == "field" and of.name == "key" and of[1].changed_key
-   if changed_key and changed_key.op == "table" then of = changed_key[#changed_key] end
-   for index, name in ipairs(names_of[of] or {}) do
-      if name == term.name then return name, index, names_of[of] end
+---@param search tidemill.ListKeySearch
+---@return string[]?
+local function parts_of(term, search)
+   local key = term.op == "field" and term.name == "key" and term[1].key_field or term
+   return search.names_of[key.op == "table" and key[#key] or key]
+end
+
+---@param node table
+---@param name string that is read
+---@param names string[] of the parts
+---@param job table
+local function report(node, name, names, job)
+   local way = "Read its parts by number, such as [1]"
+   for index, own in ipairs(names) do
+      if own == name then way = ("Read its part [%d]"):format(index) end
+   end
+   editions.warn(job, "list_key_fields",
+      TEXT:format(node.line, step_names.of(node), table.concat(names, ", "), name, way), node)
+end
+
+--- A function with a loop is not followed, but its summary has the fields that it reads.
+---@param node table
+---@param call table a term
+---@param search tidemill.ListKeySearch
+local function search_call(node, call, search)
+   for i = 2, #call do
+      local names = parts_of(call[i], search)
+      local read = names and summary.of(call[1].value):members_read(i - 1) or {}
+      for _, name in ipairs(names or {}) do
+         if read[name] then report(node, name, names, search.job) end
+      end
    end
 end
 
 ---@param node table
 ---@param term table
----@param search { job: table, names_of: table<table, string[]>, seen: table<table, true> }
-local function report_reads(node, term, search)
+---@param search tidemill.ListKeySearch
+local function search_term(node, term, search)
    if search.seen[term] then return end
    search.seen[term] = true
-   local name, index, names = find_read(term, search.names_of)
-   if names then
-      editions.warn(search.job, "list_key_fields", TEXT:format(node.line, step_names.of(node),
-         table.concat(names, ", "), name, index), node)
+   local names = term.op == "field" and parts_of(term[1], search)
+   if names then report(node, term.name, names, search.job) end
+   if term.op == "call" then search_call(node, term, search) end
+   local has_default = term.op == "choice" and term[1] == term[2] and term[3].op ~= "constant"
+   for i = has_default and 3 or 1, #term do search_term(node, term[i], search) end
+end
+
+---@param t table the tracer of a node
+---@param search tidemill.ListKeySearch
+local function search_node(t, search)
+   for _, term in ipairs(t.rules) do search_term(t.node, term, search) end
+   for _, item in ipairs(t.items) do search_term(t.node, item.term, search) end
+   for _, row in ipairs(t.rows) do
+      search_term(t.node, row.key, search)
+      search_term(t.node, row.value, search)
    end
-   for _, operand in ipairs(term) do report_reads(node, operand, search) end
 end
 
 --- Refuse each such read in v2, and warn of it in the first edition.
@@ -70,14 +107,11 @@ function M.check(plan)
    local search = { job = plan.job, names_of = {}, seen = {} }
    for _, node in ipairs(plan.job.nodes) do
       local makes_lists = may_make_lists(node)
-      traced = traced or makes_lists and lineage.new(plan) or nil
-      local t = traced and not node.output and traced:trace(node) or { rows = {} }
-      for _, term in ipairs(t.rules or {}) do report_reads(node, term, search) end
-      for _, item in ipairs(t.items or {}) do report_reads(node, item.term, search) end
-      for i, row in ipairs(t.rows) do
-         report_reads(node, row.key, search)
-         report_reads(node, row.value, search)
-         if makes_lists then t.rows[i] = t.with(row, { key = mark(row.key, search.names_of) }) end
+      if makes_lists then traced = traced or lineage.new(plan) end
+      local t = traced and not node.output and traced:trace(node)
+      if t then search_node(t, search) end
+      for i, row in ipairs(makes_lists and t and t.rows or {}) do
+         t.rows[i] = t.with(row, { key = mark(row.key, search.names_of) })
       end
    end
 end
