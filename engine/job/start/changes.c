@@ -9,10 +9,10 @@
 #include "job/start/positions.h"
 #include "job/start/rounded_keys.h"
 #include "job/start/script_link.h"
+#include "job/start/state_changes.h"
 #include "job/start/state_report.h"
 #include "job/start/versions.h"
 #include "pipeline/output/remote.h"
-#include "pipeline/stage/changes/ledger_note.h"
 
 #define WARNINGS_BYTES_MAX (256 * KIB)
 
@@ -147,36 +147,11 @@ static void describe_targets(const struct job *job, const char *prefix, struct b
     }
 }
 
-/* Return how many entries a ledger has in the shards in which it is stale. A note that cannot be
- * read counts for nothing: the stage reports it. */
-static uint64_t count_stale(const struct job *job, const struct graph_ledger *l)
-{
-    uint16_t producer = identity_find(&job->identities, IDENTITY_STATE, l->producer)->number;
-    uint16_t reader = identity_find(&job->identities, IDENTITY_STATE, l->reader)->number;
-    uint64_t count = 0;
-    FOR_EACH_SHARD (shard, job->options.share != NULL ? job->options.share->shards : SHARDS_ALL) {
-        char prefix[LEDGER_PREFIX_BYTES];
-        struct producer_note of;
-        struct ledger_note note;
-        ledger_prefix(prefix, reader, shard, l->slot);
-        if (producer_note_read(job->data->store, producer, shard, &of, NULL) != 0 ||
-            ledger_note_read(job->data->store, prefix, &note, NULL) != 0) {
-            continue;
-        }
-        if (settings_text(&job->graph->stages[l->reader].settings, "facts_read") != NULL) {
-            of.edits = note.producer.edits; /* they include the facts, which are not loaded yet */
-        }
-        count += ledger_is_stale(l, &note, &of) ? note.entries : 0;
-    }
-    return count;
-}
-
 static void describe_refreshes(const struct job *job, struct buffer *into)
 {
     const struct graph *g = job->graph;
     for (const struct graph_ledger *l = g->ledgers; l < g->ledgers + g->ledger_count; l++) {
-        bool has_notes = g->stages[l->reader].reads_changes && g->stages[l->producer].has_state;
-        uint64_t count = has_notes ? count_stale(job, l) : 0;
+        uint64_t count = state_changes_count_stale(job, l);
         if (count == 0) {
             continue;
         }

@@ -12,6 +12,7 @@
 #include "pipeline/flow/identity_match.h"
 #include "pipeline/flow/state_memory.h"
 #include "pipeline/flow/state_versions.h"
+#include "pipeline/stage/changes/ledger_note.h"
 #include "pipeline/stage/state_form.h"
 #include "pipeline/stage/state_view.h"
 
@@ -22,6 +23,9 @@ struct upstream {
     bool has_tried;
     bool has_changed;
     bool is_built;
+    bool is_refreshed;       /* a stage that is not built computes its input again */
+    bool reports_difference; /* ...and changes() makes events of that */
+    bool reports_all;        /* a new changes() makes events of all current rows */
     int64_t mixed_until_ms;
 };
 
@@ -75,6 +79,32 @@ const struct identity *state_changes_predecessor(const struct job *job, uint32_t
     const struct identity *i = identity_find(&job->identities, IDENTITY_STATE, stage);
     return identity_numbered(&job->changes.before, IDENTITY_STATE,
                              i->predecessor != 0 ? i->predecessor : i->number);
+}
+
+uint64_t state_changes_count_stale(const struct job *job, const struct graph_ledger *l)
+{
+    if (!job->graph->stages[l->reader].reads_changes ||
+        !job->graph->stages[l->producer].has_state) {
+        return 0;
+    }
+    uint16_t producer = identity_find(&job->identities, IDENTITY_STATE, l->producer)->number;
+    uint16_t reader = identity_find(&job->identities, IDENTITY_STATE, l->reader)->number;
+    uint64_t count = 0;
+    FOR_EACH_SHARD (shard, job->options.share != NULL ? job->options.share->shards : SHARDS_ALL) {
+        char prefix[LEDGER_PREFIX_BYTES];
+        struct producer_note of;
+        struct ledger_note note;
+        ledger_prefix(prefix, reader, shard, l->slot);
+        if (producer_note_read(job->data->store, producer, shard, &of, NULL) != 0 ||
+            ledger_note_read(job->data->store, prefix, &note, NULL) != 0) {
+            continue;
+        }
+        if (settings_text(&job->graph->stages[l->reader].settings, "facts_read") != NULL) {
+            of.edits = note.producer.edits; /* they include the facts, which are not loaded yet */
+        }
+        count += ledger_is_stale(l, &note, &of) ? note.entries : 0;
+    }
+    return count;
 }
 
 /* --- what is known of one state --- */
@@ -263,7 +293,7 @@ static bool is_accepted(const struct deciding *d)
 
 static bool can_fill(const struct deciding *d)
 {
-    return rebuilds(d->job) && d->up->has_old_source;
+    return rebuilds(d->job) && d->up->has_old_source && !d->up->reports_all;
 }
 
 static enum state_outcome decide_new(const struct deciding *d)
@@ -288,10 +318,12 @@ static enum state_outcome decide_kept(const struct deciding *d)
         return STATE_ACCEPTED;
     }
     /* An empty state still gets the old values that a mixed state before it holds. */
-    if (has_changed && (can_fill(d) || d->up->mixed_until_ms == 0) && is_empty(d)) {
-        return can_fill(d) ? STATE_FILLED : STATE_KEPT;
+    bool fills = can_fill(d) && !d->up->reports_difference;
+    if (has_changed && (fills || d->up->mixed_until_ms == 0) && is_empty(d)) {
+        return fills ? STATE_FILLED : STATE_KEPT;
     }
-    if (rebuilds(d->job) &&
+    d->change->gets_difference = d->up->reports_difference || d->up->reports_all;
+    if (rebuilds(d->job) && !d->change->gets_difference &&
         (has_changed || (d->state->mixed != NULL && d->job->options.review->takes_mixed))) {
         return STATE_REBUILT;
     }
@@ -391,6 +423,55 @@ static int apply(struct deciding *d, struct error *e)
     return rc;
 }
 
+/* The first batch refreshes the stages that a rebuild has not taken. A built state after changes()
+ * has the new rows already, and would get them once more. */
+static void note_reports(struct deciding *d, uint32_t stage)
+{
+    const struct graph *g = d->job->graph;
+    if (job_reads_recorded(d->job) || state_is_built(d->change)) {
+        return;
+    }
+    for (const struct graph_ledger *l = g->ledgers; l < g->ledgers + g->ledger_count; l++) {
+        d->up->is_refreshed =
+            d->up->is_refreshed || (l->reader == stage && state_changes_count_stale(d->job, l) > 0);
+    }
+    if (settings_flag(&d->stage->settings, "reports_changes")) {
+        bool is_new = d->change->outcome >= STATE_NEW;
+        d->up->reports_all = d->up->reports_all || is_new;
+        d->up->reports_difference = d->up->reports_difference || (!is_new && d->up->is_refreshed);
+    }
+}
+
+static int refuse_doubled_events(const struct deciding *d, struct error *e)
+{
+    bool gets_events = d->up->reports_difference || d->up->reports_all;
+    if (!gets_events || !has_memory(d) || !state_is_built(d->change)) {
+        return 0;
+    }
+    OWNED char *word = text_shell_word(d->state->identity);
+    return error_set(e, MILL_EREFUSED,
+                     "%s: its state cannot be built from the past now, since changes() reports the "
+                     "edit before it too. Make that edit first, in a reload of its own; or let "
+                     "the state begin empty, with --reset-state %s",
+                     d->state->line, word);
+}
+
+/* A state that remembers which invoices or alerts went out would send them again in a rebuild. */
+static int refuse_unasked_rebuild(const struct deciding *d, struct error *e)
+{
+    if (d->change->outcome != STATE_REBUILT || !d->change->fits || job_reads_recorded(d->job) ||
+        d->job->options.review->takes_mixed ||
+        !settings_flag(&d->stage->settings, "asks_to_rebuild")) {
+        return 0;
+    }
+    OWNED char *word = text_shell_word(d->state->identity);
+    return error_set(e, MILL_EREFUSED,
+                     "%s: the edit changes the meaning of its state, which follows changes(). A "
+                     "rebuild would send its rows for the past again. --keep-state %s keeps what "
+                     "it remembers, and --rebuild computes it again",
+                     d->state->line, word);
+}
+
 static int decide_stage(struct job *job, uint32_t stage, struct upstream *up,
                         struct queried_forms *forms, struct error *e)
 {
@@ -412,6 +493,12 @@ static int decide_stage(struct job *job, uint32_t stage, struct upstream *up,
         inherit(&d);
     }
     d.change->outcome = decide(&d);
+    int rc = refuse_doubled_events(&d, e);
+    rc = rc == 0 ? refuse_unasked_rebuild(&d, e) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    note_reports(&d, stage);
     return apply(&d, e);
 }
 
@@ -458,6 +545,9 @@ static void join_inputs(const struct graph_operator *o, struct upstream *all, st
         up->has_tried = up->has_tried || in->has_tried;
         up->has_changed = up->has_changed || in->has_changed;
         up->is_built = up->is_built || in->is_built;
+        up->is_refreshed = up->is_refreshed || in->is_refreshed;
+        up->reports_difference = up->reports_difference || in->reports_difference;
+        up->reports_all = up->reports_all || in->reports_all;
         up->mixed_until_ms =
             in->mixed_until_ms > up->mixed_until_ms ? in->mixed_until_ms : up->mixed_until_ms;
     }

@@ -8,6 +8,8 @@
  *     (it does not fit)  reset           refused        rebuilt                 refused
  *     (it is new)        new             new            filled                  new
  *
+ * A state is not built if a changes() before it is about to report the edit as events.
+ *
  * A state that begins again gets a new number, so the stored one stays whole until the commit.
  * Nothing is built here: change/reload/rebuild_plan.h takes the outcomes.
  *
@@ -28,6 +30,9 @@ void state_changes_clear(struct job *job);
 
 /** Whether a state remembers records, and is neither derived from another nor a cache. */
 bool state_changes_has_memory(const struct identity *state, const struct graph_stage *stage);
+/** Returns how many entries a ledger has in the shards in which it is stale. A note that cannot be
+ * read counts for nothing: the stage reports it. */
+uint64_t state_changes_count_stale(const struct job *job, const struct graph_ledger *l);
 /** Whether any stage has this outcome. */
 bool state_changes_have(const struct job *job, enum state_outcome outcome);
 /** Return the stored state that a stage's state continues or replaces; or NULL. */

@@ -18,7 +18,8 @@ enum state_outcome {
 
 struct state_decision {
     enum state_outcome outcome;
-    bool fits; /**< the stored state could go on */
+    bool fits;            /**< the stored state could go on */
+    bool gets_difference; /**< changes() reports the edit to it, so it is not rebuilt */
     struct lineage_change lineage;
 };
 

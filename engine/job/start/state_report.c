@@ -77,6 +77,9 @@ static void add_rebuild_advice(const struct job *job, uint32_t stage, struct buf
     uint64_t since = state_changes_predecessor(job, stage)->history.since;
     if (job->graph->cluster.count > 0) {
         ADD(into, "A cluster keeps no past to build it again from.");
+    } else if (job->states[stage].gets_difference) {
+        ADD(into, "It gets the differences as events of changes(). After that, --rebuild can "
+                  "build it again.");
     } else if (review == NULL || review->kept_from == 0) {
         ADD(into, "The job keeps no past to build it again from.");
     } else if (review->has_failed) {

@@ -13,7 +13,9 @@
 struct changes {
     bool tells_time; /* rows get the time of their change */
     bool is_by_key;
-    bool warns; /* of a key that `is_by_key` would update */
+    bool warns;     /* of a key that loses and gains rows, and is not updated */
+    bool has_added; /* of the group, like the next: it has given such an event */
+    bool has_withdrawn;
     struct arena arena;
 };
 
@@ -28,7 +30,17 @@ static bool read_side(struct slice bytes, struct change_version *v, struct mill_
     return is_sound;
 }
 
-static int give_change(const struct changes *s, struct group *g, const struct row_change *c,
+static bool only_adds(const struct row_change *c)
+{
+    return c->old.data == NULL && c->new.data != NULL;
+}
+
+static bool only_withdraws(const struct row_change *c)
+{
+    return c->old.data != NULL && c->new.data == NULL;
+}
+
+static int give_change(struct changes *s, struct group *g, const struct row_change *c,
                        struct error *e)
 {
     struct change_version v = {.time_ms = 0};
@@ -39,6 +51,8 @@ static int give_change(const struct changes *s, struct group *g, const struct ro
     if (s->tells_time && cell_equals(&cells[0], &cells[1])) {
         return 0; /* only its time or its id has changed */
     }
+    s->has_added = s->has_added || only_adds(c);
+    s->has_withdrawn = s->has_withdrawn || only_withdraws(c);
     struct group_row row = {
         .id = c->suffix,
         .window = g->window,
@@ -50,44 +64,12 @@ static int give_change(const struct changes *s, struct group *g, const struct ro
     return group_give(g, &row, e);
 }
 
-static bool only_adds(const struct row_change *c)
-{
-    return c->old.data == NULL && c->new.data != NULL;
-}
-
-static bool only_withdraws(const struct row_change *c)
-{
-    return c->old.data != NULL && c->new.data == NULL;
-}
-
 /* Copy a change, so that it outlives the next step. */
 static struct row_change keep_change(struct changes *s, const struct row_change *c)
 {
     return (struct row_change){.suffix = row_copy(&s->arena, c->suffix),
                                .old = row_copy(&s->arena, c->old),
                                .new = row_copy(&s->arena, c->new)};
-}
-
-/* Give the two changes of a key, of which one adds a row and the other withdraws one. */
-static int give_replacement(struct changes *s, struct group *g, const struct row_change both[2],
-                            struct error *e)
-{
-    if (s->is_by_key) {
-        int added = only_adds(&both[1]);
-        struct row_change update = both[added];
-        update.old = both[!added].old;
-        return give_change(s, g, &update, e);
-    }
-    if (s->warns) {
-        OWNED char *key = stage_key_text(g->key);
-        stage_chunk_warn(g->c, "replaced rows",
-                         "the key %.*s has lost a row and gained another in one batch, which are "
-                         "two events. For one update, put running():last() before it",
-                         STAGE_KEY_SHOWN, key);
-        s->warns = false;
-    }
-    int rc = give_change(s, g, &both[0], e);
-    return rc != 0 ? rc : give_change(s, g, &both[1], e);
 }
 
 /* Give a group's first changes, for as long as they may turn out to be a replacement. */
@@ -105,7 +87,9 @@ static int give_first_changes(struct changes *s, struct group *g, struct error *
         }
     }
     if (count == 2 && g->changes.at == NULL && only_adds(&held[0]) != only_adds(&held[1])) {
-        return give_replacement(s, g, held, e);
+        int added = only_adds(&held[1]);
+        held[added].old = held[!added].old;
+        return give_change(s, g, &held[added], e);
     }
     int rc = 0;
     for (size_t i = 0; i < count && rc == 0; i++) {
@@ -114,12 +98,28 @@ static int give_first_changes(struct changes *s, struct group *g, struct error *
     return rc;
 }
 
+static void warn_of_replacement(struct changes *s, const struct group *g)
+{
+    OWNED char *key = stage_key_text(g->key);
+    stage_chunk_warn(g->c, "replaced rows",
+                     "the key %.*s has lost a row and gained another in one batch. These are two "
+                     "events, also if a row has only moved or found its match. For one update, "
+                     "give each row a key of its own%s",
+                     STAGE_KEY_SHOWN, key,
+                     s->is_by_key ? "" : ", and put running():last() before it");
+    s->warns = false;
+}
+
 static int run_group(void *context, struct group *g, struct error *e)
 {
     struct changes *s = context;
-    int rc = s->is_by_key || s->warns ? give_first_changes(s, g, e) : 0;
+    s->has_added = s->has_withdrawn = false;
+    int rc = s->is_by_key ? give_first_changes(s, g, e) : 0;
     for (; rc == 0 && g->changes.at != NULL; rc = rc == 0 ? group_step(g, e) : rc) {
         rc = give_change(s, g, g->changes.at, e);
+    }
+    if (s->warns && s->has_added && s->has_withdrawn) {
+        warn_of_replacement(s, g);
     }
     return rc;
 }

@@ -18,17 +18,17 @@ function M.at_start(place, text)
    table.insert(place.job.doubts, { line = place.line, text = text })
 end
 
---- The notes of a job that a comment in their line has asked to leave out.
----@param job table
----@param files {path: string, text: string}[]?
----@return table<string, true>
-function M.ignored_notes(job, files)
-   local notes, is_ignored = {}, ignored.of_lines(files, "T114")
-   for _, doubt in ipairs(job.doubts) do
+--- The notes of a plan, without those that a comment in their line has asked to leave out.
+---@param plan table
+---@return string[]
+function M.notes_of(plan)
+   local notes, is_meant, is_ignored = {}, {}, ignored.of_lines(plan.files, "T114")
+   for _, doubt in ipairs(plan.job.doubts) do
       local path, number = doubt.line:match("^(.*):(%d+)$")
-      if path and is_ignored(path, tonumber(number) or 0) then
-         notes[doubt.line .. ": " .. doubt.text] = true
-      end
+      is_meant[doubt.line .. ": " .. doubt.text] = path and is_ignored(path, tonumber(number) or 0)
+   end
+   for _, text in ipairs(plan.notes) do
+      if not is_meant[text] then notes[#notes + 1] = text end
    end
    return notes
 end

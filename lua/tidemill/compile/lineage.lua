@@ -244,20 +244,6 @@ end
 
 Tracer.any_stage = any_stage
 
---- The row of a stage that reports changes of its input as records with the field `key`. An edit
---- before the stage is only a further change to report, so later states keep their meaning.
----@param row table what it gives
----@param key table the term of its input's key
----@return table row
-function Tracer.as_change(row, key)
-   local parts = {}
-   for _, part in ipairs { "key", "value", "origin" } do
-      parts[part] = terms.make("result", "change of " .. part, { row[part], key })
-      parts[part].changed_key = key
-   end
-   return with(row, parts)
-end
-
 ---@param t table
 ---@param node table
 ---@param inputs table[][] the rows of each

@@ -76,7 +76,7 @@ function Writer:hash_operands(term, way)
       return { way == "shape" and self:shape_of(term.value) or self:digest(term.value) }
    end
    local parts, has_only_conditions = {}, way == "shape" and chooses_by_record(term)
-   if way == "own" and term.op == "result" or term.changed_key then return parts end
+   if way == "own" and term.op == "result" then return parts end
    for i, operand in ipairs(term) do
       parts[i] = self:hash_operand(operand, way, has_only_conditions and i > 1)
    end

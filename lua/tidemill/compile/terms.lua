@@ -7,8 +7,7 @@
 ---     field     `name` of operand 1
 ---     table     `keys`, and their values as operands; a further operand is the table it extends
 ---     choice    operand 2 if operand 1 is true, else operand 3
----     result    what a stage gives: `name`, and all that it depends on. With `changed_key`, it
----               reports a change of that key's row, and its operands are not hashed
+---     result    what a stage gives: `name`, and all that it depends on
 ---     either    any of its operands: the streams of a union
 ---     steps     its operands, one after the other
 ---     time      operand 1 as an event time; the others are options

@@ -135,9 +135,8 @@ function M.warnings(plan, spec)
          list[#list + 1] = ("--set %s: the script does not use it"):format(name)
       end
    end
-   local is_meant = doubts.ignored_notes(plan.job, plan.files)
-   for _, text in ipairs(plan.notes) do
-      if not (is_meant[text] or is_strict and edition.hints[text]) then list[#list + 1] = text end
+   for _, text in ipairs(doubts.notes_of(plan)) do
+      if not (is_strict and edition.hints[text]) then list[#list + 1] = text end
    end
    if is_strict then return list end
    for _, mistake in ipairs(mistakes.find_all(plan, spec)) do list[#list + 1] = mistake.text end

@@ -46,7 +46,7 @@ end
 ---@param is_released boolean
 local function refuse_ttl(input, is_released)
    local text = "running: %s gives rows that change, and a key stays for as long as it has rows, "
-      .. "so ttl has no effect. Remove it; to forget old rows, give latest() a ttl"
+      .. "so ttl has no effect. Remove it; to delete old rows from all results, give latest() a ttl"
    if not is_released then options.fail(text, input.changes.from) end
    inference.refuse(input.job, "running_versions", text, input.changes.from)
 end
@@ -79,9 +79,7 @@ function M.adapt(node, input, is_new)
    if is_released then node.former_stage, node.review = node.stage, history.review_aggregate end
    node.stage = node.merges_windows and "changing_sessions" or "changing_aggregates"
    node.reads_changes, node.computes = true, computes_of(node)
-   local correct_for = node.window.correct_for
-   node.expires_late = expiry.doubt(input, "the aggregate at %s loses it",
-      correct_for and correct_for + (node.window.size or 0))
+   node.expires_late = expiry.doubt(input, "the aggregate at %s loses it", node.window)
    if not is_endless or parts.use_time(node) then inputs.keep_row_times(input) end
    if not is_endless then return adapt_window(node, input, is_released) end
    if node.ttl then refuse_ttl(input, is_released) end

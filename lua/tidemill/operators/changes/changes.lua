@@ -46,22 +46,20 @@ end
 
 local NO_KEY = "changes: these rows have no key, so after %s, an update may come as a "
    .. "withdrawal and an insert. Keep them as pairs, or put key_by before it, with what identifies "
-   .. "a row"
+   .. "a row. If that does not matter, add -- lint: ignore T114"
 
---- Whether a key that loses one row and gains another in a batch is updated.
+--- Whether a key that loses one row and gains another in a batch is updated. If rows share keys
+--- and keep their ids, those are two rows.
 ---@param input table
 ---@return boolean
 local function goes_by_key(input)
-   local rows_of_input = input.changes
+   local renamed_by = input.changes.renamed_by
    if not input.keyed then
-      local step = rows_of_input.renamed_by
-      if step then editions.refuse("changes_by_key", NO_KEY:format(step)) end
+      if renamed_by then inference.note(input.job, NO_KEY, renamed_by) end
       return false
    end
-   if rows_of_input.renamed_by or rows_of_input.shares_keys then
-      return editions.follows("changes_by_key")
-   end
-   return editions.follows_in_data("changes_by_key")
+   if renamed_by then return editions.follows("changes_by_key") end
+   return not input.changes.shares_keys and editions.follows_in_data("changes_by_key")
 end
 
 M.methods = {}
@@ -85,8 +83,8 @@ function M.describe(node)
       has_state = true,
       settings = {
          tells_time = not node.key_of, has_open_windows = node.has_open_windows,
-         is_by_key = node.is_by_key,
-         warns = node.reports_changes and node.input.keyed and not node.is_by_key,
+         is_by_key = node.is_by_key, reports_changes = not node.key_of,
+         warns = node.reports_changes and node.input.keyed and node.input.changes.renamed_by ~= nil,
       },
    }
 end
@@ -97,7 +95,8 @@ end
 ---@return table row
 function M.lineage(t, node, row)
    local given = t:any_stage(node, row)
-   return node.reports_changes and t.as_change(given, row.key) or given
+   given.value.key_field = node.reports_changes and row.key or nil -- for compile/list_keys.lua
+   return given
 end
 
 --- A node with `key_of` leads rows through another stage (passing.lua). With `marks_rows`, its

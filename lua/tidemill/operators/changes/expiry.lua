@@ -27,16 +27,21 @@ end
 ---@return boolean
 local function is_advised(node) return node.kind == "latest" and node.input.kind == "updates" end
 
+---@param window table
+---@return number ms after a row's time, its result is final
+local function final_ms_of(window) return (window.correct_for or math.huge) + (window.size or 0) end
+
 --- Warn once of each stage with a long ttl before the step that is being added.
 ---@param input table of that step
 ---@param effect string what the step does about a deletion; %s is its line
----@param final_ms number? how long after a row's time its result becomes final
----@return true? expires_late a row may expire after that
-function M.doubt(input, effect, final_ms)
+---@param window table? of that step
+---@return true? expires_late a row may expire after its window has become final
+function M.doubt(input, effect, window)
+   local final_ms = final_ms_of(window or {})
    local expires_late
    for _, node in ipairs((inputs.up_to(input, ends_way))) do
       local ttl = node.changes and not node.reads_changes and node.ttl or 0
-      if ttl >= (final_ms or math.huge) then
+      if ttl >= final_ms then
          expires_late = true
       elseif ttl >= LONG_MS and not (node.is_ttl_doubted or is_advised(node)) then
          node.is_ttl_doubted = true

@@ -171,6 +171,19 @@ function M.note_renaming(changes, name)
    changes.renamed_by = ("%s at %s"):format(name, caller.line())
 end
 
+--- Whether two streams of a union have the rows of one producer, which may move between them.
+---@param union table
+---@return boolean
+local function splits_rows(union)
+   local seen = {}
+   for _, input in ipairs(union.inputs) do
+      local producer = input.changes and (input.stage and input or input.last_stage) or input
+      if seen[producer] then return input.changes ~= nil end
+      seen[producer] = true
+   end
+   return false
+end
+
 --- Whether each row stays one row, with its key.
 ---@param operator table
 ---@return boolean
@@ -185,6 +198,7 @@ local function note_reshaping(node, operator, changes)
    local moves_rows = node.inputs or not is_one_to_one(operator) and not node.stands_for
    if moves_rows then changes.shares_keys = true end
    if node.fn then changes.is_mapped = true end
+   if node.inputs and splits_rows(node) then M.note_renaming(changes, step_names.of(node)) end
    if operator.role ~= "flat" then return end
    changes.dropped_by = step_names.of(node)
    if not node.stands_for then M.note_renaming(changes, changes.dropped_by) end

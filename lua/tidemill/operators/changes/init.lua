@@ -133,7 +133,7 @@ return {
       changes_by_key = {
          of = "`changes()`, if a key loses a row and gains another, as in an outer join",
          v1 = "it emits a withdrawal and an insert, with a warning.",
-         v2 = "it emits one update. After such a join or a flat step, it needs pairs.",
+         v2 = "it emits one update.",
          write = "To tell apart rows that share a key, give each a key of its own.",
       },
       latest_of_rows = {

@@ -150,6 +150,22 @@ local function pairs_stay(both, keeps)
    return both.never_go and not may_go or nil
 end
 
+--- A row without a match has another id than its pairs. where_not_in gives no pairs.
+---@param name string
+---@param both table the changes of its sides
+---@param keeps boolean[]
+---@param for_ms number
+---@return table changes
+local function changes_of_pairs(name, both, keeps, for_ms)
+   local own = {
+      for_ms = for_ms, shares_keys = both.shares_keys or both.has_events,
+      never_go = pairs_stay(both, keeps), renamed_by = both.renamed_by,
+   }
+   local is_outer = keeps[1] or keeps[2]
+   if is_outer and name ~= "where_not_in" then inference.note_renaming(own, name) end
+   return own
+end
+
 --- Whether events should come after their rows. A list of keys to leave out grows in answer to
 --- events, and rows from the events' own source come in the order of that source.
 ---@param name string
@@ -182,10 +198,11 @@ local function way_from_windows(node)
 end
 
 --- Without their windows, final results look like the rows of a table. But they are events.
+---@param node table
 ---@param name string
----@param side table whose events meet the rows of their batch
----@param other table
-local function doubt_final_results(name, side, other)
+local function doubt_final_results(node, name)
+   if not node.events_side then return end
+   local side, other = node.inputs[node.events_side], node.inputs[3 - node.events_side]
    local stage = side.stage and side or side.last_stage
    local are_final = stage and stage.window and stage.windowed and not stage.changes
    if side.windowed or not are_final then return end
@@ -233,9 +250,7 @@ function M.node(name, left, right, keeps, spans_batches)
    local both = inference.unite(sides)
    local for_ms = node.by_window and both.for_ms or math.huge
    if not events then
-      node.changes = { for_ms = for_ms, shares_keys = both.shares_keys or both.has_events }
-      node.changes.never_go, node.changes.renamed_by = pairs_stay(both, keeps), both.renamed_by
-      if keeps[1] or keeps[2] then inference.note_renaming(node.changes, name) end
+      node.changes = changes_of_pairs(name, both, keeps, for_ms)
       pass_expiry(node, name)
    end
    if node.by_window then
@@ -244,7 +259,7 @@ function M.node(name, left, right, keeps, spans_batches)
       choose_time(node, name, spans_batches)
    end
    doubt_windows(node, name)
-   if events then doubt_final_results(name, sides[events], sides[3 - events]) end
+   doubt_final_results(node, name)
    inference.need_withdrawals(left)
    inference.need_withdrawals(right)
    return node

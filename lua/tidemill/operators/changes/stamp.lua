@@ -3,6 +3,7 @@
 --- Changing rows go through a stage that stores them with their stamps, as a lookup's do
 --- (passing.lua). So they keep them when later steps compute the rows again.
 local clock = require "tidemill.api.clock"
+local inference = require "tidemill.operators.changes.inference"
 local latest = require "tidemill.operators.changes.latest"
 local options = require "tidemill.api.options"
 local passing = require "tidemill.operators.changes.passing"
@@ -75,8 +76,9 @@ local function key_of_record(v) return { check_record(v) or false, false } end
 local function stamp_rows(stream, name)
    local renamed_by = stream.node.changes.renamed_by
    if renamed_by and (stream.node.changes.shares_keys or not stream.node.keyed) then
-      options.fail("stamp: after %s, it cannot tell a row that has moved from a new one. Give each "
-         .. "row a key of its own, and put :running():last() before it", renamed_by)
+      inference.note(stream.job, "stamp: after %s, a row that moves gets a new stamp. Give each "
+         .. "row a key of its own, and put :running():last() before it. If that does not matter, "
+         .. "add -- lint: ignore T114", renamed_by)
    elseif renamed_by then
       stream = stages.add_node(stream, passing.with_lasting_ids(stream.node, "stamp"))
    end

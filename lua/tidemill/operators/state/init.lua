@@ -33,6 +33,12 @@ return {
             .. "stopped.",
          write = "To decide by the record's own time, put `event_time()` before it.",
       },
+      reports_again = {
+         of = "`map_with_state` after `changes()`, when an edit changes its meaning",
+         v1 = "it follows `on_change`.",
+         v2 = "it is not rebuilt unasked, because that would send its notices again.",
+         write = "Choose with `--keep-state` or `--rebuild`.",
+      },
       state_in_time_order = {
          of = "`map_with_state` after `event_time`, without `order`",
          v1 = "records are processed as they arrive, and `timeout` goes by the clock.",

@@ -218,16 +218,28 @@ local function sets_timers(f, seen)
    return false
 end
 
---- A table shows a change at once. Its notice should not come max_delay later unless that is meant.
+--- Whether a stream has the events of changes().
 ---@param input table
-local function refuse_waiting_changes(input)
+---@return boolean
+local function has_reports(input)
    for _, stage in ipairs(time_order.stages_before(input, {})) do
-      if stage.reports_changes then
-         editions.refuse("state_in_time_order", "map_with_state: each change would wait until "
-            .. 'event time has passed it. To handle it at once, write { order = "arrival" }; for '
-            .. 'timers in event time, write { order = "time" }')
-      end
+      if stage.reports_changes then return true end
    end
+   return false
+end
+
+--- The order of a script that names none. A table shows a change at once, so its notice should not
+--- come max_delay later unless that is meant.
+---@param input table
+---@return string? order
+local function default_order(input)
+   if not (input.event and editions.follows("state_in_time_order")) then return nil end
+   if has_reports(input) then
+      editions.refuse("state_in_time_order", "map_with_state: each change would wait until "
+         .. 'event time has passed it. To handle it at once, write { order = "arrival" }; for '
+         .. 'timers in event time, write { order = "time" }')
+   end
+   return "time"
 end
 
 local methods = {}
@@ -236,10 +248,7 @@ function methods.map_with_state(stream, f, given)
    inputs.check_pairs("map_with_state", stream.node)
    options.check_function("map_with_state", f)
    local checked = options.check("map_with_state", OPTIONS, given)
-   if not checked.order and stream.node.event and editions.follows("state_in_time_order") then
-      checked.order = "time"
-      refuse_waiting_changes(stream.node)
-   end
+   checked.order = checked.order or default_order(stream.node)
    local emits = debug.getinfo(f, "u").nparams > 3
    local is_by_clock = checked.timeout and checked.order ~= "time"
    if is_by_clock and names_wake_at(f) then
@@ -252,6 +261,7 @@ function methods.map_with_state(stream, f, given)
       emits = emits, has_timers = not is_by_clock and sets_timers(f, {}),
       ends_with_timers = checked.order == "time", gets_key_first = true, state_argument = 3,
       checks_order = not checked.order and stream.node.event ~= nil,
+      asks_to_rebuild = has_reports(stream.node) and editions.follows("reports_again") or nil,
    }, stream.node, checked.order)
    return migration.add("map_with_state", node, checked)
 end
@@ -294,7 +304,7 @@ return {
             is_by_time = node.is_by_time, ends_with_timers = node.ends_with_timers,
             checks_order = node.checks_order, has_one_clock = timer_bases.has_one_clock(node),
             joins_latest = node.joins_latest, takes_values = not node.joins_latest,
-            reads_table = node.reads_table,
+            reads_table = node.reads_table, asks_to_rebuild = node.asks_to_rebuild,
          },
       }
    end,
