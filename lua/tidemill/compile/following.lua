@@ -73,6 +73,16 @@ local function check_events(node, readers)
    doubts.at_start(node, ASKS_ONCE:format(step_names.of(node), step_names.label(keeper)))
 end
 
+--- A step that decides once about each event may have `doubt_if_kept`: a warning for the case that
+--- its results stay in a changing row.
+---@param node table
+---@param readers table
+local function check_kept(node, readers)
+   for _, reader in ipairs(node.doubt_if_kept and readers[node] or {}) do
+      if find_keeper(reader.node, readers) then return doubts.at_start(node, node.doubt_if_kept) end
+   end
+end
+
 --- Whether the rows of a node meet a ledger on each of their ways.
 ---@param node table
 ---@param readers table
@@ -217,6 +227,7 @@ local function check_operator(operator, readers)
    local node = operator.node
    local before = inputs.of(node)[1] or {}
    if node.input and not before.changes then check_events(node, readers) end
+   check_kept(node, readers)
    operator.ignores_clock = check_rows(node, before, readers)
    if node.judges_rows and (before.changes or before.reads_changes) then
       check_clock(node, moments.of { node.fn or false, node.other_fns })

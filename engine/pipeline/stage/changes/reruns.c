@@ -16,7 +16,7 @@
 #define MARKS_BYTES_MAX ((size_t)(8 * MIB)) /* in memory; then runs on disk */
 /* How far to look for the next timer. Further on, the walk could meet many removed ones. */
 #define LOOK_AHEAD_MS ((uint64_t)3600 * 1000)
-#define OLD_INPUT_MS  ((int64_t)24 * 3600 * 1000)
+#define OLD_INPUT_MS  ((int64_t)7 * 24 * 3600 * 1000) /* exports are often days behind */
 
 enum { OF_NOTE = 'n', OF_ROWS = 'r', OF_TIMERS = 't' };
 /* The inputs of `marks`. The first that an id has decides. */
@@ -506,11 +506,12 @@ static void doubt_old_input(const struct reruns *r)
         r->c->h->given.passed_ms <= (uint64_t)t->largest_ms) {
         return;
     }
-    mill_doubt("old input",
-               "mill.passed and mill.today go by the machine's clock, but new records are more "
-               "than a day old. So a time counts as passed before the input has reached it. To try "
-               "the job on old data, run it with --clock manual --clock-start TIME; for a deadline "
-               "in event time, use alert { since =, hold = }");
+    mill_doubt(
+        "old input",
+        "mill.passed and mill.today go by the machine's clock, but new records are more "
+        "than a week old. So a time counts as passed before the input has reached it. To try "
+        "the job on old data, run it with --clock manual --clock-start TIME; for a deadline "
+        "in event time, use alert { since =, hold = }");
 }
 
 int reruns_close(struct reruns *r, int rc, struct error *e)

@@ -194,10 +194,12 @@ local function way_from_windows(node)
    end
    return "and writes them all again when a row of %s changes. Join the records before the "
       .. 'window; or join its final results, which have no emit = "update", correct_for or '
-      .. "latest()"
+      .. "latest(). With either, a change of that row no longer corrects closed windows; if it "
+      .. "must, keep this form and add -- lint: ignore T114"
 end
 
---- Without their windows, final results look like the rows of a table. But they are events.
+--- Final results look like the rows of a table, but they are events. That misleads if they have
+--- lost their windows, or if a later step keeps them (compile/following.lua).
 ---@param node table
 ---@param name string
 local function doubt_final_results(node, name)
@@ -205,11 +207,16 @@ local function doubt_final_results(node, name)
    local side, other = node.inputs[node.events_side], node.inputs[3 - node.events_side]
    local stage = side.stage and side or side.last_stage
    local are_final = stage and stage.window and stage.windowed and not stage.changes
-   if side.windowed or not are_final then return end
-   inference.note(side.job, "%s: each result of %s is checked only once, when its window closes, "
-      .. "so a later change in %s does not correct it. To follow such changes, put :latest() "
-      .. "before it. If one check is meant, add -- lint: ignore T114", name, step_before(stage),
-      producer_of(other))
+   if not are_final or other.windowed then return end
+   local text = ("%s: each result of %s is checked only once, when its window closes, so a later "
+      .. "change in %s does not correct it. To follow such changes, put :latest() before it. If "
+      .. "one check is meant, add -- lint: ignore T114")
+      :format(name, step_before(stage), producer_of(other))
+   if side.windowed then
+      node.doubt_if_kept = text
+   else
+      inference.note(side.job, "%s", text)
+   end
 end
 
 --- Warn if the results of closed windows stay in the join.

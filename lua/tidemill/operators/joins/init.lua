@@ -21,7 +21,8 @@ local stream = {
 for name, summary in pairs {
    join = "Matches the rows of two streams by key: their current rows, their results for the same "
       .. "window, or events `within` a time. With `as`, a row keeps its key and gets its match as "
-      .. "a field. Without it, the result is (key, `{left =, right =}`).",
+      .. "a field. Without it, the result is (key, `{left =, right =}`). An event, or a "
+      .. "window's final result, meets a table only when it comes.",
    left_outer_join = "A `join` that also emits the left rows that have no match.",
    right_outer_join = "A `join` that also emits the right rows that have no match.",
    full_outer_join = "A `join` that also emits the rows of both sides that have no match.",
