@@ -267,10 +267,22 @@ local function tell_of_prompt(topic)
       { "see docs/reference/" .. (topic.page or "prompt.md") } }
 end
 
+---@return string[] lines
+local function list_functions()
+   local names, lines = {}, { "The functions of mill. `tidemill help NAME` explains each." }
+   for _, method in ipairs(declared.methods()) do
+      if method.class == "mill" then names[#names + 1] = method.name end
+   end
+   add_text(lines, "   ", table.concat(names, ", "))
+   lines[#lines + 1] = "see docs/reference/mill.md"
+   return lines
+end
+
 ---@param name string that no method or option has
 ---@param is_full boolean?
 ---@return string[]? lines
 local function tell_topic(name, is_full)
+   if name == "mill" then return list_functions() end
    return EDITIONS[name] and tell_editions(is_full) or joined(rooms_of(name))
 end
 

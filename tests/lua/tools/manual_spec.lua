@@ -60,3 +60,7 @@ it("the editions are explained from the declarations", function()
    assert.matches("\nkey_by on pairs\n", full, 1, true)
    assert.same(manual.lines("editions"), manual.lines("v2"))
 end)
+
+it("lists the functions of mill", function()
+   assert.matches("passed, .*today", (table.concat(manual.lines "mill", " "):gsub("%s+", " ")))
+end)

@@ -80,7 +80,8 @@ return {
                max_delay = { type = "duration", default = "0s", min = 0,
                   help = "How long windows, joins and timers wait for records that are behind the "
                      .. "latest time seen. It rejects nothing by itself: an older record still "
-                     .. "counts in `running()`, or while its window is open." },
+                     .. "counts in `running()`, or while its window is open. For a limit by the "
+                     .. "clock, filter by `mill.now()`." },
                idle = { type = "duration", forever = true, takes_never = true, default = "30s",
                   help = "Stops waiting for a partition that has delivered no records for this "
                      .. "long, and [lets the clock close windows](event-time.md#silence)." },

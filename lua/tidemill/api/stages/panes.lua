@@ -50,7 +50,7 @@ end
 function M.bound(node)
    if not node.window.is_endless then return node.fill_bound end
    return { ms = node.ttl, option = "ttl",
-      advice = "set the option ttl, if later aggregates may lose old rows" }
+      advice = "set the option ttl, if later aggregates may lose old rows; else use windows" }
 end
 
 --- Make the functions that find slots by pane and key, or by pane, key and value.

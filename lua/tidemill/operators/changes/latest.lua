@@ -90,7 +90,8 @@ local function bound_of(node)
    return node.reads_envelopes
       and { advice = "it keeps each row of its table: delete old rows there" }
       or { ms = node.ttl, option = "ttl",
-         advice = "set the option ttl, if old rows may be deleted from all results" }
+         advice = "set the option ttl, if old rows may be deleted from all results; else keep the "
+            .. "rows in windows with correct_for" }
 end
 
 ---@param node table

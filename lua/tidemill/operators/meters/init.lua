@@ -9,7 +9,8 @@ local CONDITION = { "f?", READER, "The name of a field, or a function that says 
 
 local AGGREGATES = {
    increase = {
-      gives = "the increase of a counter, allowing for resets and roll-overs",
+      gives = "the increase of a counter, allowing for resets and roll-overs, and interpolated at "
+         .. "the window's bounds",
       groups = { "counter" }, anchor = "#counters", arguments = '"amount"',
    },
    rate = {

@@ -123,9 +123,10 @@ end
 local function doubt_late_records(node)
    if not (node.takes_late_for_all and node.late_readers) or node.is_late_doubted then return end
    node.is_late_doubted = true
-   doubts.at_start(node, "drop_duplicates: before running(), it passes records that are later "
-      .. "than max_delay by up to `within`, and late_records() lacks them. To reject and list "
-      .. 'them, write take_late = "0s"; to count them, give take_late a duration')
+   doubts.at_start(node, "drop_duplicates: before running(), it passes records that are up to "
+      .. "`within` behind the watermark, and late_records() lacks them. To reject and list "
+      .. 'them, write take_late = "0s"; to count them, give take_late a duration. For a limit by '
+      .. "the clock, filter by mill.now() - mill.time(e.time)")
 end
 
 function M.METHODS.drop_duplicates(stream, f, given)

@@ -125,8 +125,7 @@ local function method(stream, given)
    if not found[1] then
       options.fail("late_records: no record can be late for a step before it. Call it after a "
          .. 'step that waits for the watermark, as in :tumbling("1m"):count():late_records(). To '
-         .. "reject all records that are later than max_delay, and pass the others at once, call "
-         .. 'it after :drop_duplicates("id", { within = "1h", take_late = "0s" })')
+         .. "reject records by their age on arrival, filter them by mill.now() - mill.time(e.time)")
    elseif not found[2] then
       return nil, found[1]
    end
