@@ -17,6 +17,7 @@ theme:
       toggle: {icon: material/weather-sunny, name: Light}
 markdown_extensions:
   - attr_list
+  - sane_lists # a list goes on counting after a block of code
   - tables
   - toc: {permalink: true}
   - pymdownx.highlight
