@@ -68,9 +68,9 @@ end
 ---@param search tidemill.ListKeySearch
 local function search_call(node, call, search)
    for i = 2, #call do
-      local names = parts_of(call[i], search)
-      local read = names and summary.of(call[1].value):members_read(i - 1) or {}
-      for _, name in ipairs(names or {}) do
+      local names = parts_of(call[i], search) or {}
+      local read = names[1] and summary.of(call[1].value):members_read(i - 1) or {}
+      for _, name in ipairs(names) do
          if read[name] then report(node, name, names, search.job) end
       end
    end
@@ -90,13 +90,15 @@ local function search_term(node, term, search)
 end
 
 ---@param t table the tracer of a node
+---@param makes_lists boolean whether its keys are to be marked for the later nodes
 ---@param search tidemill.ListKeySearch
-local function search_node(t, search)
+local function search_node(t, makes_lists, search)
    for _, term in ipairs(t.rules) do search_term(t.node, term, search) end
    for _, item in ipairs(t.items) do search_term(t.node, item.term, search) end
-   for _, row in ipairs(t.rows) do
+   for i, row in ipairs(t.rows) do
       search_term(t.node, row.key, search)
       search_term(t.node, row.value, search)
+      if makes_lists then t.rows[i] = t.with(row, { key = mark(row.key, search.names_of) }) end
    end
 end
 
@@ -108,11 +110,7 @@ function M.check(plan)
    for _, node in ipairs(plan.job.nodes) do
       local makes_lists = may_make_lists(node)
       if makes_lists then traced = traced or lineage.new(plan) end
-      local t = traced and not node.output and traced:trace(node)
-      if t then search_node(t, search) end
-      for i, row in ipairs(makes_lists and t and t.rows or {}) do
-         t.rows[i] = t.with(row, { key = mark(row.key, search.names_of) })
-      end
+      if traced and not node.output then search_node(traced:trace(node), makes_lists, search) end
    end
 end
 
