@@ -113,14 +113,15 @@ static void add_fate(const struct job *job, const struct reason *reason, struct 
 static void add_why_late(const struct job *job, const struct reason *reason, struct buffer *b)
 {
     const struct graph *g = job->graph;
-    bool corrects = reason->kind == REASON_LATE &&
-                    g->operators[reason->operator_id].role == ROLE_STAGE &&
-                    g->stages[graph_stage_of(g, reason->operator_id)].correct_ms > 0;
+    bool is_of_stage =
+        reason->kind == REASON_LATE && g->operators[reason->operator_id].role == ROLE_STAGE;
+    const struct graph_stage *s =
+        is_of_stage ? &g->stages[graph_stage_of(g, reason->operator_id)] : NULL;
+    bool corrects = s != NULL && s->correct_ms > 0;
     if (corrects) {
         (void)!buffer_append_text(
             b, ". The windows had expired; a larger correct_for keeps later ones longer");
-        if (settings_flag(&g->stages[graph_stage_of(g, reason->operator_id)].settings,
-                          "expires_late")) {
+        if (settings_flag(&s->settings, "expires_late")) {
             (void)!buffer_append_text(
                 b, ". Rows that a ttl before it expires count as late too, and change no result");
         }

@@ -5,6 +5,11 @@ local step_names = require "tidemill.api.step_names"
 
 local M = {}
 
+--- A node itself if it is a stage, or else the nearest stage before it.
+---@param node table
+---@return table? stage
+function M.nearest_stage(node) return node.stage and node or node.last_stage end
+
 --- An operator cannot read an output.
 function M.check_open(name, node)
    if node.output then
@@ -41,7 +46,7 @@ end
 ---@param node table whose records have no time
 ---@return string what to add to the message
 local function way_to_time(node)
-   local stage = node.stage and node or node.last_stage
+   local stage = M.nearest_stage(node)
    if not stage then return "" end
    if M.time_advice(stage) then return "; " .. M.time_advice(stage) end
    return (". Put event_time before %s at %s; if that works on whole batches, use a window in its "

@@ -17,7 +17,7 @@ local M = {}
 local function unite(node)
    local windowed = true
    for _, input in ipairs(node.inputs) do
-      node.last_stage = node.last_stage or input.stage and input or input.last_stage
+      node.last_stage = node.last_stage or inputs.nearest_stage(input)
       windowed = windowed and input.windowed or nil
       node.may_be_filled = node.may_be_filled or input.may_be_filled
    end
@@ -34,7 +34,7 @@ function M.inherit(node, operator)
    if operator.gives == "same" then
       node.windowed, node.may_be_filled = input.windowed, input.may_be_filled
    end
-   node.last_stage = input.stage and input or input.last_stage
+   node.last_stage = inputs.nearest_stage(input)
 end
 
 --- What two windows with the same bounds have in common. Those that group the results of sliding

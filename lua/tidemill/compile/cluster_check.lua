@@ -9,6 +9,7 @@
 ---     combines_batch      of a stage: it combines the records of a key in each batch
 local editions = require "tidemill.api.editions"
 local graph = require "tidemill.compile.graph"
+local inputs = require "tidemill.api.inputs"
 local rooms = require "tidemill.api.rooms"
 local step_names = require "tidemill.api.step_names"
 
@@ -82,7 +83,7 @@ local function check_stage(node)
    local input = node.input or node.inputs[1]
    local way = other_way(node, input)
    if way then refuse(node, "no instance has the whole batch; write %s", way) end
-   local before = input.stage and input or input.last_stage
+   local before = inputs.nearest_stage(input)
    if node.combines_batch and before and before.window and node.batch_scope ~= "asked" then
       warn(node, "the results of one window are emitted in several batches; to combine them all, "
          .. "use tumbling()")

@@ -1,7 +1,7 @@
 --- Finds functions that read a part of a list key by the name of its field: `key.hotel` after
 --- `key_by { "hotel", "night" }`. A list has no names, so that is always nil.
 local editions = require "tidemill.api.editions"
-local field_names = require "tidemill.api.field_names"
+local key_parts = require "tidemill.api.key_parts"
 local lineage = require "tidemill.compile.lineage"
 local step_names = require "tidemill.api.step_names"
 local summary = require "tidemill.analysis.summary"
@@ -11,13 +11,6 @@ local M = {}
 
 local MAKES_KEYS = { key_by = true, map_keys = true, map_to_pair = true }
 local TEXT = "%s: %s: the key is the list { %s }, so its field %s is nil. %s"
-
----@param node table
----@return boolean
-local function may_make_lists(node)
-   if not MAKES_KEYS[node.kind] or field_names.only(node.fn) then return false end
-   return field_names.of(node.fn)[1] ~= nil or summary.of(node.fn):list_length() ~= nil
-end
 
 --- Let a list extend a symbol. Each name that is read from it then becomes a field of that symbol.
 ---@param key table a term
@@ -108,7 +101,7 @@ function M.check(plan)
    local traced ---@type table?
    local search = { job = plan.job, names_of = {}, seen = {} }
    for _, node in ipairs(plan.job.nodes) do
-      local makes_lists = may_make_lists(node)
+      local makes_lists = MAKES_KEYS[node.kind] ~= nil and key_parts.count(node.fn) ~= nil
       if makes_lists then traced = traced or lineage.new(plan) end
       if traced and not node.output then search_node(traced:trace(node), makes_lists, search) end
    end

@@ -83,7 +83,7 @@ local function method(stream, field, given)
       options.fail("event_time: needs a field's name or a function, not %s", options.show(field))
    end
    local before = stream.node
-   local stage = before.stage and before or before.last_stage
+   local stage = inputs.nearest_stage(before)
    if stage then
       refuse_after(stage, before)
    elseif before.event then

@@ -2,6 +2,7 @@
 --- show is left to the output (engine/pipeline/output/sql/row_batch.c).
 local collections = require "tidemill.values.collections"
 local editions = require "tidemill.api.editions"
+local inputs = require "tidemill.api.inputs"
 local shapes = require "tidemill.compile.columns.shapes"
 local terms = require "tidemill.compile.terms"
 local timing = require "tidemill.api.timing"
@@ -298,7 +299,7 @@ end
 ---@param node table
 ---@return boolean
 local function gives_one(node)
-   local stage = node.stage and node or node.last_stage or node
+   local stage = inputs.nearest_stage(node) or node
    return stage.built_in == "top_keys" and stage.n == 1 and not stage.may_exceed
 end
 

@@ -205,7 +205,7 @@ end
 local function doubt_final_results(node, name)
    if not node.events_side then return end
    local side, other = node.inputs[node.events_side], node.inputs[3 - node.events_side]
-   local stage = side.stage and side or side.last_stage
+   local stage = inputs.nearest_stage(side)
    local are_final = stage and stage.window and stage.windowed and not stage.changes
    if not are_final or other.windowed then return end
    local text = ("%s: each result of %s is checked only once, when its window closes, so a later "

@@ -5,7 +5,7 @@
 --- nulls.lua says what becomes of a null key.
 local editions = require "tidemill.api.editions"
 local field_names = require "tidemill.api.field_names"
-local key_parts = require "tidemill.operators.changes.key_parts"
+local key_parts = require "tidemill.api.key_parts"
 local nulls = require "tidemill.operators.joins.nulls"
 local operators = require "tidemill.api.operators"
 local per_batch = require "tidemill.operators.aggregates.per_batch"

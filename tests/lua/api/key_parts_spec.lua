@@ -1,7 +1,7 @@
 -- Goal: the parts of a key are counted from the script alone. Method: functions of each form.
 require "half"
 local field_names = require "tidemill.api.field_names"
-local key_parts = require "tidemill.operators.changes.key_parts"
+local key_parts = require "tidemill.api.key_parts"
 
 local function count(f)
    return { key_parts.count(field_names.check("key", f, { is_key = true })) }
