@@ -291,6 +291,11 @@ static bool is_accepted(const struct deciding *d)
     return c != NULL;
 }
 
+static bool gets_reports(const struct deciding *d)
+{
+    return d->up->reports_difference || d->up->reports_all;
+}
+
 static bool can_fill(const struct deciding *d)
 {
     return rebuilds(d->job) && d->up->has_old_source && !d->up->reports_all;
@@ -322,7 +327,7 @@ static enum state_outcome decide_kept(const struct deciding *d)
     if (has_changed && (fills || d->up->mixed_until_ms == 0) && is_empty(d)) {
         return fills ? STATE_FILLED : STATE_KEPT;
     }
-    d->change->gets_difference = d->up->reports_difference || d->up->reports_all;
+    d->change->gets_difference = gets_reports(d);
     if (rebuilds(d->job) && !d->change->gets_difference &&
         (has_changed || (d->state->mixed != NULL && d->job->options.review->takes_mixed))) {
         return STATE_REBUILT;
@@ -435,7 +440,7 @@ static void note_reports(struct deciding *d, uint32_t stage)
         d->up->is_refreshed =
             d->up->is_refreshed || (l->reader == stage && state_changes_count_stale(d->job, l) > 0);
     }
-    if (settings_flag(&d->stage->settings, "reports_changes")) {
+    if (settings_flag(&d->stage->settings, "reports_rows")) {
         bool is_new = d->change->outcome >= STATE_NEW;
         d->up->reports_all = d->up->reports_all || is_new;
         d->up->reports_difference = d->up->reports_difference || (!is_new && d->up->is_refreshed);
@@ -444,8 +449,7 @@ static void note_reports(struct deciding *d, uint32_t stage)
 
 static int refuse_doubled_events(const struct deciding *d, struct error *e)
 {
-    bool gets_events = d->up->reports_difference || d->up->reports_all;
-    if (!gets_events || !has_memory(d) || !state_is_built(d->change)) {
+    if (!gets_reports(d) || !has_memory(d) || !state_is_built(d->change)) {
         return 0;
     }
     OWNED char *word = text_shell_word(d->state->identity);

@@ -50,7 +50,7 @@
 ---     follows_input   it keeps nothing between batches but what its input has
 ---     outlives_rows   it reads changing rows, and keeps what they gave when they are settled
 ---     precedes_owner  it is derived for the stage that reads it, and begins again with that one
----     reports_changes  it makes events of a refresh, so later states are not built meanwhile
+---     reports_rows    it makes events of a refresh, so later states are not built meanwhile
 ---     asks_to_rebuild  it remembers what the job has reported, so only --rebuild rebuilds it
 ---     expires_late    a ttl before it withdraws rows from its final windows, for the warning
 ---     rows_wait       what its rows wait for besides the watermark, for `tidemill why`

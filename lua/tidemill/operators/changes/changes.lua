@@ -58,7 +58,11 @@ local function goes_by_key(input)
       if renamed_by then inference.note(input.job, NO_KEY, renamed_by) end
       return false
    end
-   if renamed_by then return editions.follows("changes_by_key") end
+   if renamed_by then
+      inference.doubt_moves(input, "changes", "an update may come as a withdrawal and an insert. "
+         .. "For notices, use alert with a hold of a few batches")
+      return editions.follows("changes_by_key")
+   end
    return not input.changes.shares_keys and editions.follows_in_data("changes_by_key")
 end
 
@@ -83,7 +87,7 @@ function M.describe(node)
       has_state = true,
       settings = {
          tells_time = not node.key_of, has_open_windows = node.has_open_windows,
-         is_by_key = node.is_by_key, reports_changes = not node.key_of,
+         is_by_key = node.is_by_key, reports_rows = not node.key_of,
          warns = node.reports_changes and node.input.keyed and node.input.changes.renamed_by ~= nil,
       },
    }

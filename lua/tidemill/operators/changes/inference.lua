@@ -171,13 +171,24 @@ function M.note_renaming(changes, name)
    changes.renamed_by = ("%s at %s"):format(name, caller.line())
 end
 
+--- Warn in a cluster that the two halves of such a row's change may come from two instances.
+---@param input table
+---@param name string of the step that is being added
+---@param effect string on its results
+function M.doubt_moves(input, name, effect)
+   if not rawget(input.job, "cluster") then return end
+   M.note(input.job, "%s: in a cluster, after %s, a row may go in one batch and return in a later "
+      .. "one, so %s. If that does not matter, add -- lint: ignore T114", name,
+      input.changes.renamed_by, effect)
+end
+
 --- Whether two streams of a union have the rows of one producer, which may move between them.
 ---@param union table
 ---@return boolean
 local function splits_rows(union)
    local seen = {}
    for _, input in ipairs(union.inputs) do
-      local producer = input.changes and (input.stage and input or input.last_stage) or input
+      local producer = input.changes and inputs.nearest_stage(input) or input
       if seen[producer] then return input.changes ~= nil end
       seen[producer] = true
    end

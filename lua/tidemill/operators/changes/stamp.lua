@@ -80,6 +80,7 @@ local function stamp_rows(stream, name)
          .. "row a key of its own, and put :running():last() before it. If that does not matter, "
          .. "add -- lint: ignore T114", renamed_by)
    elseif renamed_by then
+      inference.doubt_moves(stream.node, "stamp", "it may get a new stamp with the same value")
       stream = stages.add_node(stream, passing.with_lasting_ids(stream.node, "stamp"))
    end
    local input = stream.node
