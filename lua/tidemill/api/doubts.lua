@@ -18,14 +18,22 @@ function M.at_start(place, text)
    table.insert(place.job.doubts, { line = place.line, text = text })
 end
 
+--- Whether a comment in a line of the script has asked to leave its warnings out.
+---@param plan table
+---@param line string such as "job.lua:7"
+---@return boolean
+function M.is_ignored(plan, line)
+   local path, number = line:match("^(.*):(%d+)$")
+   return path ~= nil and ignored.of_lines(plan.files, "T114")(path, tonumber(number) or 0)
+end
+
 --- The notes of a plan, without those that a comment in their line has asked to leave out.
 ---@param plan table
 ---@return string[]
 function M.notes_of(plan)
-   local notes, is_meant, is_ignored = {}, {}, ignored.of_lines(plan.files, "T114")
+   local notes, is_meant = {}, {}
    for _, doubt in ipairs(plan.job.doubts) do
-      local path, number = doubt.line:match("^(.*):(%d+)$")
-      is_meant[doubt.line .. ": " .. doubt.text] = path and is_ignored(path, tonumber(number) or 0)
+      is_meant[doubt.line .. ": " .. doubt.text] = M.is_ignored(plan, doubt.line)
    end
    for _, text in ipairs(plan.notes) do
       if not is_meant[text] then notes[#notes + 1] = text end

@@ -78,8 +78,8 @@ return {
             groups = { "times" },
             options = {
                max_delay = { type = "duration", default = "0s", min = 0,
-                  help = "How long windows, joins and timers wait for records that are behind the "
-                     .. "latest time seen. It rejects nothing by itself: an older record still "
+                  help = "How long windows, joins and timers wait for records that are older than "
+                     .. "the newest one seen. It rejects nothing by itself: an older record still "
                      .. "counts in `running()`, or while its window is open. For a limit by the "
                      .. "clock, filter by `mill.now()`." },
                idle = { type = "duration", forever = true, takes_never = true, default = "30s",

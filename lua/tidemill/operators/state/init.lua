@@ -45,6 +45,12 @@ return {
          v2 = "records and `timeout` go by event time.",
          write = 'For the order of arrival, write `order = "arrival"`.',
       },
+      unlisted_late = {
+         of = "`drop_duplicates` before `running()`, with `late_records()`",
+         v1 = "it passes records that are up to `within` late, with a warning.",
+         v2 = "it is refused without `take_late`.",
+         write = 'To reject and list them, write `take_late = "0s"`.',
+      },
    },
    stages = {
       snapshots = "snapshots", time_order = "time_order", update = "update",

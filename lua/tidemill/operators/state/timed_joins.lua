@@ -116,19 +116,21 @@ local function drops_missed(input, within)
    return within and not input.event and editions.follows("missed_duplicates") or nil
 end
 
---- Records that are equal by f, each once.
 --- Before running(), no window says what is late. A script that lists its late records expects
 --- max_delay to say it.
 ---@param node table of drop_duplicates
 local function doubt_late_records(node)
    if not (node.takes_late_for_all and node.late_readers) or node.is_late_doubted then return end
    node.is_late_doubted = true
-   doubts.at_start(node, "drop_duplicates: before running(), it passes records that are up to "
+   local text = "drop_duplicates: before running(), it passes records that are up to "
       .. "`within` behind the watermark, and late_records() lacks them. To reject and list "
       .. 'them, write take_late = "0s"; to count them, give take_late a duration. For a limit by '
-      .. "the clock, filter by mill.now() - mill.time(e.time)")
+      .. "the clock, filter by mill.now() - mill.time(e.time)"
+   doubts.at_start(node, text)
+   editions.refuse("unlisted_late", text, node)
 end
 
+--- Records that are equal by f, each once.
 function M.METHODS.drop_duplicates(stream, f, given)
    inputs.check_records("drop_duplicates", stream.node)
    if field_names.is_options(f) then

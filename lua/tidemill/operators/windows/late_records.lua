@@ -11,6 +11,7 @@
 --- may have a function `on_late_reader`.
 local inputs = require "tidemill.api.inputs"
 local key_periods = require "tidemill.api.stages.key_periods"
+local old_records = require "tidemill.operators.windows.old_records"
 local options = require "tidemill.api.options"
 local panes = require "tidemill.api.stages.panes"
 local rooms = require "tidemill.api.rooms"
@@ -159,8 +160,10 @@ local function write(w, node)
    local stage, value, record = node.late_for, w:fresh("v"), w:fresh("r")
    w:enter(node)
    w:add("do")
-   w:skip_if(node, ("%s >= %s.needed_ms"):format(write_time(w, stage),
-      w:made("late" .. node.id, node, make_bound, "table")))
+   local is_taken = ("%s >= %s.needed_ms"):format(write_time(w, stage),
+      w:made("late" .. node.id, node, make_bound, "table"))
+   old_records.write(w, node, is_taken)
+   w:skip_if(node, is_taken)
    w:add("end")
    w:add("local %s = %s%s", value, w.value, node.input.wraps and "[2]" or "")
    w:add('if type(%s) == "nil" then %s = %s end', value, value, w:constant("null", values.null))
