@@ -315,10 +315,23 @@ static bool differs(const struct deciding *d)
     return has_memory(d) && d->change->lineage.verdict != LINEAGE_SAME;
 }
 
+/* A changes() that begins again reports rows that a kept state after it has had already. If the
+ * rules differ, it may be on a new branch instead. */
+static bool note_repeated_rows(const struct deciding *d)
+{
+    struct lineage_change *c = &d->change->lineage;
+    if (!d->up->reports_all || !has_memory(d) || c->verdict != LINEAGE_SAME || c->rules != NULL) {
+        return false;
+    }
+    memory_free(c->what);
+    c->what = memory_text("a changes() before it begins again, and reports all rows once more");
+    return true;
+}
+
 static enum state_outcome decide_kept(const struct deciding *d)
 {
     bool is_tried = differs(d) && was_found_same(d);
-    bool has_changed = differs(d) && !is_tried;
+    bool has_changed = (differs(d) && !is_tried) || note_repeated_rows(d);
     if ((has_changed || d->state->mixed != NULL) && is_accepted(d)) {
         return STATE_ACCEPTED;
     }
@@ -328,8 +341,9 @@ static enum state_outcome decide_kept(const struct deciding *d)
         return fills ? STATE_FILLED : STATE_KEPT;
     }
     d->change->gets_difference = gets_reports(d);
-    if (rebuilds(d->job) && !d->change->gets_difference &&
-        (has_changed || (d->state->mixed != NULL && d->job->options.review->takes_mixed))) {
+    bool is_asked = rebuilds(d->job) && d->job->options.review->takes_mixed;
+    if ((has_changed && rebuilds(d->job) && !d->change->gets_difference) ||
+        (is_asked && (has_changed || d->state->mixed != NULL))) {
         return STATE_REBUILT;
     }
     return has_changed ? STATE_MIXED : is_tried ? STATE_TRIED : STATE_KEPT;
@@ -469,11 +483,12 @@ static int refuse_unasked_rebuild(const struct deciding *d, struct error *e)
         return 0;
     }
     OWNED char *word = text_shell_word(d->state->identity);
-    return error_set(e, MILL_EREFUSED,
-                     "%s: the edit changes the meaning of its state, which follows changes(). A "
-                     "rebuild would send its rows for the past again. --keep-state %s keeps what "
-                     "it remembers, and --rebuild computes it again",
-                     d->state->line, word);
+    return error_set(
+        e, MILL_EREFUSED,
+        "%s: the edit changes the meaning of its state, which follows changes() or "
+        "updates(). A rebuild would send its rows for the past again. --keep-state %s keeps what "
+        "it remembers, and --rebuild computes it again",
+        d->state->line, word);
 }
 
 static int decide_stage(struct job *job, uint32_t stage, struct upstream *up,

@@ -78,8 +78,11 @@ static void add_rebuild_advice(const struct job *job, uint32_t stage, struct buf
     if (job->graph->cluster.count > 0) {
         ADD(into, "A cluster keeps no past to build it again from.");
     } else if (job->states[stage].gets_difference) {
-        ADD(into, "It gets the differences as events of changes(). After that, --rebuild can "
-                  "build it again.");
+        ADD(into, "It cannot be built again now, since changes() reports rows to it. After the "
+                  "next batch, --rebuild does that, and sends the rows that differ again.");
+        if (job->states[stage].lineage.verdict != LINEAGE_SAME) {
+            ADD(into, " If the edit reaches it in no other way, keep it instead.");
+        }
     } else if (review == NULL || review->kept_from == 0) {
         ADD(into, "The job keeps no past to build it again from.");
     } else if (review->has_failed) {

@@ -23,3 +23,9 @@ it("a cluster warns that it may split an update in two", function()
       assert.matches("in a cluster, after left_outer_join at", doubts[1] and doubts[1].text or "")
    end
 end)
+
+it("so it does if a later stage has given the rows lasting ids", function()
+   local node = changing.node("job.cluster = {} rows():left_outer_join(rows(), { as = 'm' })"
+      .. ":running():last():changes()")
+   assert.matches("in a cluster, after left_outer_join at", (node.job.doubts[1] or {}).text or "")
+end)

@@ -71,7 +71,7 @@ def test_a_start_counts_an_edit_once_too(place):
 def test_an_edited_rule_gives_an_adjustment(place):
     job = start_and_edit(place, (OF_ROWS % 2, BILLED), (OF_ROWS % 3, BILLED))
     report = place.run("reload", "bills").exits(0).out.decode()
-    assert "It gets the differences" in report and "--keep-state billed" in report
+    assert "changes() reports rows to it" in report and "--keep-state billed" in report
     job.advance()
     job.stop()
     assert output(place) == [["invoice", 10], ["adjustment", 5]]
@@ -98,3 +98,38 @@ def test_a_new_state_cannot_be_filled_during_such_an_edit(place):
     job.feed("in/1.json", '{"id":1,"wh":6}\n')
     job.stop()
     assert output(place)[-1] == [1, 18]
+
+
+@pytest.mark.parametrize("billed", [
+    BILLED.replace(':key_by("key")', ':drop_duplicates({ "key", "new" }):key_by("key")'),
+    BILLED.replace(CHANGES, "rows:updates():map_values(v -> { new = v })")], ids=["far", "updates"])
+def test_nor_are_they_sent_again_after_other_steps(place, billed):
+    job = start_and_edit(place, (OF_EVENTS % 2, billed), (OF_EVENTS % 3, billed))
+    place.run("reload", "bills").exits(3).says("--keep-state billed")
+    job.stop()
+
+
+def test_an_edit_that_comes_two_ways_is_rebuilt_in_a_second_step(place):
+    def summed(factor):
+        events = 'job:file_stream("in", { format = "json" }):map(r -> { key = 1, new = r.wh * %d })' % factor
+        return SUMMED.replace(':key_by("key")', f':union({events}):key_by("key")')
+
+    job = start_and_edit(place, (OF_ROWS % 2, summed(100)), (OF_ROWS % 3, summed(1000)))
+    place.run("reload", "bills", "--rebuild").exits(3).says("Make that edit first")
+    assert "If the edit reaches it in no other way" in place.run("reload", "bills").exits(0).out.decode()
+    job.advance()
+    place.run("reload", "bills", "--rebuild").exits(0)
+    job.advance()
+    job.stop()
+    assert output(place)[-1] == [1, 5015]
+
+
+def test_a_state_is_told_that_a_reset_changes_reports_all_rows_again(place):
+    job = start_and_edit(place, (OF_ROWS % 2, SUMMED), (OF_ROWS % 2, SUMMED))
+    report = place.run("reload", "bills", "--reset-state", "changes").exits(0).out.decode()
+    assert "! summed" in report and "reports all rows once more" in report
+    job.advance()
+    place.run("reload", "bills", "--rebuild").exits(0)
+    job.feed("in/1.json", '{"id":1,"wh":6}\n')
+    job.stop()
+    assert output(place)[-1] == [1, 12]

@@ -40,7 +40,7 @@ end
 function M.add_versions(stream)
    local input, node = stream.node, changes(stream)
    node.stage, node.kind, node.title, node.gives_versions = "changes", "changes", "updates", true
-   node.keyed, node.windowed = input.keyed, input.windowed
+   node.keyed, node.windowed, node.is_report = input.keyed, input.windowed, true
    return stages.add_node(stream, node)
 end
 
@@ -58,11 +58,7 @@ local function goes_by_key(input)
       if renamed_by then inference.note(input.job, NO_KEY, renamed_by) end
       return false
    end
-   if renamed_by then
-      inference.doubt_moves(input, "changes", "an update may come as a withdrawal and an insert. "
-         .. "For notices, use alert with a hold of a few batches")
-      return editions.follows("changes_by_key")
-   end
+   if renamed_by then return editions.follows("changes_by_key") end
    return not input.changes.shares_keys and editions.follows_in_data("changes_by_key")
 end
 
@@ -73,7 +69,9 @@ M.methods = {}
 ---@return table node
 function M.methods.changes(stream, given)
    local node = changes(stream, given)
-   node.reports_changes, node.is_by_key = true, goes_by_key(stream.node)
+   node.is_report, node.reports_changes, node.is_by_key = true, true, goes_by_key(stream.node)
+   inference.doubt_moves(stream.node, "changes", "an update may come as a withdrawal and an "
+      .. "insert. For notices, use alert with a hold of a few batches")
    expiry.doubt(stream.node, "changes() at %s reports it")
    return node
 end

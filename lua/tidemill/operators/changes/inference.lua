@@ -23,6 +23,7 @@
 ---
 ---     reads_changes  of a stage: it takes rows back
 ---     judges_rows    of a stage: it is right with each new version of rows that never go
+---     is_report      of changes() and updates(): its events tell of changing rows
 ---     nulls_from     the session or filter before it whose nulls withdraw corrected results
 local caller = require "tidemill.api.caller"
 local doubts = require "tidemill.api.doubts"
@@ -177,9 +178,13 @@ end
 ---@param effect string on its results
 function M.doubt_moves(input, name, effect)
    if not rawget(input.job, "cluster") then return end
-   M.note(input.job, "%s: in a cluster, after %s, a row may go in one batch and return in a later "
-      .. "one, so %s. If that does not matter, add -- lint: ignore T114", name,
-      input.changes.renamed_by, effect)
+   for _, node in ipairs(inputs.find(input, "changes")) do
+      if node.changes.renamed_by then
+         return M.note(input.job, "%s: in a cluster, after %s, a row may go in one batch and "
+            .. "return in a later one, so %s. If that does not matter, add -- lint: ignore T114",
+            name, node.changes.renamed_by, effect)
+      end
+   end
 end
 
 --- Whether two streams of a union have the rows of one producer, which may move between them.

@@ -75,12 +75,12 @@ local function key_of_record(v) return { check_record(v) or false, false } end
 ---@return table stream
 local function stamp_rows(stream, name)
    local renamed_by = stream.node.changes.renamed_by
+   inference.doubt_moves(stream.node, "stamp", "it may get a new stamp with the same value")
    if renamed_by and (stream.node.changes.shares_keys or not stream.node.keyed) then
       inference.note(stream.job, "stamp: after %s, a row that moves gets a new stamp. Give each "
          .. "row a key of its own, and put :running():last() before it. If that does not matter, "
          .. "add -- lint: ignore T114", renamed_by)
    elseif renamed_by then
-      inference.doubt_moves(stream.node, "stamp", "it may get a new stamp with the same value")
       stream = stages.add_node(stream, passing.with_lasting_ids(stream.node, "stamp"))
    end
    local input = stream.node

@@ -10,7 +10,7 @@ return {
    method = function(stream)
       if (stream.node.changes or {}).awaits then return nil, changes.add_versions(stream) end
       -- With the same place, unnamed operators after it keep their states.
-      return { event = inference.time_of(stream.node), keeps_place = true }
+      return { event = inference.time_of(stream.node), keeps_place = true, is_report = true }
    end,
    write = function() end,
 }
