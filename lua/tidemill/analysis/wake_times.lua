@@ -255,7 +255,6 @@ end
 ---@field line integer
 ---@field basis integer
 ---@field is_tail_call boolean
----@field is_plain boolean it comes neither from the clock nor from the time of the call
 
 --- The calls of wake_at, without those that only cancel a timer.
 ---@param frames tidemill.Frame[]
@@ -270,7 +269,7 @@ function M.find(frames, n)
       search.known = {}
       local sum = search:operand(site, 3)
       found[#found + 1] = sum and { line = site.ins.line, is_tail_call = bytecode.returns(site.ins),
-         basis = sum.count == 1 and sum.basis or M.OTHER, is_plain = sum.count == 0 }
+         basis = sum.count == 1 and sum.basis or M.OTHER }
    end
    return found
 end

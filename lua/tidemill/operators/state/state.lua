@@ -105,6 +105,7 @@ function State:wake_at(time, name)
       encoded = self.name_buffer
       write_key(encoded, name)
    end
+   if self.check_timer then self.check_timer(time, self.time) end
    if self.find_basis then self.call.basis = self.find_basis(self.woke_at ~= nil) end
    local why = C.mill_call_wake(self.call, time and max(1, ceil(time)) or 0, encoded)
    if why ~= 0 then error("wake_at: " .. WAKE_ERRORS[why], 0) end
@@ -187,7 +188,8 @@ end
 ---@param how table? is_frank: the function updates each table that it changed;
 ---   is_quiet: nobody sees it if a call runs twice; has_timers; migration: brings old states into
 ---   their present form (migration.lua); outer: what the function can reach, tame or not;
----   check_unsaved, check_missing: of unsaved.lua; find_basis: of timer_bases.lua
+---   check_unsaved, check_missing: of unsaved.lua; find_basis: of timer_bases.lua;
+---   check_timer: of early_timers.lua
 ---@return function begin(groups, i, last, key): returns the state object for the key of group i.
 ---   `last` is the group whose state the object holds
 ---@return function save(i): returns whether the object holds the state of group i now
@@ -212,7 +214,7 @@ function M.make(rt, shared, captured, how)
       timing_out = false, changed = false, is_there = false, is_removed = false,
       is_unread = false, was_read = false, is_foreign = false, outer = how.outer or NONE, time = 0,
       has_timers = has_timers or false, call = call, name_buffer = shared.key,
-      find_basis = how.find_basis or false,
+      find_basis = how.find_basis or false, check_timer = how.check_timer or false,
    }, State)
 
    local function name_of_timer()

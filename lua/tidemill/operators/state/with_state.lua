@@ -1,8 +1,7 @@
 --- map_with_state: f(key, value, state) for each record. It gives what f returns, or nothing.
 --- state.lua is the state that f gets.
 local abi = require "tidemill.abi"
-local caller = require "tidemill.api.caller"
-local doubts = require "tidemill.api.doubts"
+local early_timers = require "tidemill.operators.state.early_timers"
 local editions = require "tidemill.api.editions"
 local groups = require "tidemill.api.stages.groups"
 local inputs = require "tidemill.api.inputs"
@@ -12,7 +11,6 @@ local options = require "tidemill.api.options"
 local results = require "tidemill.api.results"
 local rooms = require "tidemill.api.rooms"
 local state = require "tidemill.operators.state.state"
-local step_names = require "tidemill.api.step_names"
 local summary = require "tidemill.analysis.summary"
 local time_order = require "tidemill.operators.state.time_order"
 local timed_joins = require "tidemill.operators.state.timed_joins"
@@ -46,6 +44,7 @@ local function make_state(linker, node)
       has_timers = node.has_timers, migration = migration.of(linker, node), outer = known:reach(),
       check_unsaved = check_unsaved, check_missing = check_missing,
       find_basis = timer_bases.finder(known, node, linker.control),
+      check_timer = early_timers.watch(linker.plan, node),
    })
    return made
 end
@@ -245,27 +244,6 @@ local function default_order(input)
    return "time"
 end
 
-local EARLY_TIMER = "map_with_state: a result of %s has the time of its window's end. So a timer "
-   .. "that is counted from a field can fire before the result with a record that came in time. "
-   .. "Count from state.time, or put map_with_state before the window. If that does not matter, "
-   .. "add -- lint: ignore T114"
-
---- Warn of a timer that may fall into an open window before the step.
----@param input table
----@param f function
-local function doubt_timers(input, f)
-   local windows
-   for _, stage in ipairs(time_order.stages_before(input, {})) do
-      if stage.window and not stage.window.is_endless then windows = stage end
-   end
-   for _, wake_time in ipairs(windows and summary.of(f):wake_times(3) or {}) do
-      if wake_time.is_plain then
-         return doubts.at_start({ job = input.job, line = caller.line() },
-            EARLY_TIMER:format(step_names.label(windows)))
-      end
-   end
-end
-
 local methods = {}
 
 function methods.map_with_state(stream, f, given)
@@ -285,9 +263,10 @@ function methods.map_with_state(stream, f, given)
       emits = emits, has_timers = not is_by_clock and sets_timers(f, {}),
       ends_with_timers = checked.order == "time", gets_key_first = true, state_argument = 3,
       checks_order = not checked.order and stream.node.event ~= nil,
-      asks_to_rebuild = has_reports(stream.node) and editions.follows("reports_again") or nil,
+      asks_to_rebuild = inputs.find(stream.node, "is_report")[1]
+         and editions.follows("reports_again") or nil,
    }, stream.node, checked.order)
-   if node.is_by_time then doubt_timers(stream.node, f) end
+   if node.is_by_time then early_timers.check_timeout(stream.node, checked.timeout) end
    return migration.add("map_with_state", node, checked)
 end
 
