@@ -259,8 +259,16 @@ static void take_sample(struct alert_key *k, const struct alert_rules *r, uint64
 void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
                 const struct alert_sample *s, struct alert_rows *rows)
 {
-    k->last_ms = time_ms;
+    bool is_correction = r->counts_from_window && s->end_ms > 0 && (uint64_t)s->end_ms <= time_ms;
+    k->last_ms = is_correction ? (uint64_t)s->end_ms - 1 : time_ms;
     k->is_awaited = false;
+    uint64_t for_ms = r->asks_silence ? s->answers.silent_ms : r->silent_ms;
+    if (k->status == ALERT_SILENT && for_ms > 0 && k->last_ms + for_ms < time_ms) {
+        k->latest = *s;
+        k->silent_ms = s->answers.silent_ms;
+        k->wake_ms = s->answers.wake_ms;
+        return;
+    }
     take_sample(k, r, time_ms, s, rows);
 }
 

@@ -68,6 +68,7 @@ struct alert_rules {
     uint64_t unheard_from_ms;
     uint64_t unheard_until_ms;
     bool is_withheld; /**< the values may be of half a snapshot, so only a deadline fires a key */
+    bool counts_from_window; /**< silence counts from a result's window, and not from its change */
 
     /* The option is a function, so struct alert_answers has its values. */
     bool asks_hold;
@@ -97,7 +98,7 @@ struct alert_sample {
 
 struct alert_key {
     enum alert_status status;
-    uint64_t last_ms;   /**< of its latest record; or since when it is awaited */
+    uint64_t last_ms;   /**< of its latest record or window; or since when it is awaited */
     uint64_t since_ms;  /**< as in rows; of a pending key, too */
     uint64_t told_ms;   /**< of its latest row */
     uint64_t good_ms;   /**< with is_clearing: of the first record in the run of good ones */

@@ -315,7 +315,8 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
     struct alert_rows rows = {.count = 0};
     const struct record *end = a->records + w->first + w->count;
     bool is_in_order = !a->at.is_by_clock && !a->at.is_withheld;
-    bool may_be_overdue = is_in_order && alert_holds_by_value(&a->rules);
+    bool may_be_overdue =
+        is_in_order && (alert_holds_by_value(&a->rules) || a->rules.counts_from_window);
     int rc = 0;
     for (const struct record *r = a->records + w->first; r < end && rc == 0; r++) {
         if (r->sample.verdict == VERDICT_FAILED && !is_withdrawal(r)) {
@@ -332,7 +333,7 @@ static int take_records(struct alerts *a, struct watched *w, struct error *e)
         /* More records of that time may follow. */
         a->reached_ms = max_u64(a->reached_ms, r->time_ms);
         rc = rc == 0 ? give(a, w, &rows, e) : rc;
-        rc = rc == 0 && may_be_overdue ? pass_time(a, w, r->time_ms, 0, e) : rc;
+        rc = rc == 0 && may_be_overdue ? pass_time(a, w, r->time_ms, r->time_ms, e) : rc;
     }
     return rc;
 }
@@ -627,6 +628,7 @@ static struct alert_rules rules_of(const struct settings *s, const struct alert_
         .unheard_from_ms = at->heard_ms,
         .unheard_until_ms = at->is_by_clock ? at->due_ms : 0,
         .is_withheld = at->is_withheld,
+        .counts_from_window = settings_flag(s, "counts_from_window"),
         .asks_hold = settings_flag(s, "asks_hold"),
         .asks_since = settings_flag(s, "asks_since"),
         .asks_silence = settings_flag(s, "asks_silence"),

@@ -12,9 +12,10 @@ local JUDGED_MS_MIN = 60000 -- versions that are closer may be in one batch of a
 local ONLY_LAST = "alert: %s gives only a key's last value of each batch. To have each problem "
    .. "reported, also after downtime, give the alert the events, without running():last()"
 local BACKLOG = "%s has got records that are %s apart in one batch, and the alert at %s sees only "
-   .. "the rows at the end of a batch. It may miss a problem that began and ended in between. To "
-   .. 'have each reported, give the alert events: those of over { rows = "all" } in place of '
-   .. "running(), or the union of both sides in place of a join"
+   .. "the rows at the end of a batch. It may miss a problem that began and ended in between, or "
+   .. "fire for a deadline that was moved in between. To have it see each version, give it events: "
+   .. 'those of over { rows = "all" } in place of running(), with updates() before that if results '
+   .. "are corrected; or the union of both sides in place of a join"
 
 --- Whether a node's rows are not just those of its inputs, mapped, stamped or joined.
 ---@param node table
@@ -31,6 +32,14 @@ local function is_first(node)
       or node.window ~= nil and not node.reads_changes
 end
 
+--- Whether a node is a running aggregate of events, or of the results of windows.
+---@param node table
+---@return any
+local function is_total(node)
+   return node.window and node.window.is_endless and node.kind ~= "running_last"
+      and (not node.reads_changes or node.input.changes.closed_in)
+end
+
 --- The stages whose events reach an alert only as totals, or as joined rows. Tables count only for
 --- an alert with a deadline. Any other asks about their present rows, and is right about those.
 ---@param before table the alert's input
@@ -42,10 +51,7 @@ local function find_combined(before, has_deadline)
       if node.reads_changes and (node.window or inputs.of(node)[2]) then combines = has_deadline end
    end
    for _, node in ipairs(nodes) do
-      local is_total = node.window and node.window.is_endless and not node.reads_changes
-      if is_total and node.kind ~= "running_last" or combines and node.orders_by_time then
-         found[#found + 1] = node
-      end
+      if is_total(node) or combines and node.orders_by_time then found[#found + 1] = node end
    end
    return found
 end

@@ -18,6 +18,12 @@ return {
          v2 = "a key is resolved when its window is empty.",
          write = 'To keep it firing, write `forget_after = "forever"`.',
       },
+      corrected_silence = {
+         of = "`silent_after` after windows whose results change",
+         v1 = "a correction counts as a new record.",
+         v2 = "silence counts from the end of the newest window.",
+         write = "To count each record, put the alert before the window.",
+      },
       alert_mistakes = {
          of = "an `alert` that may never resolve, or that misjudges empty windows, silence or "
             .. "changing rows",

@@ -209,6 +209,8 @@ local function alert(stream, given)
       results_every = windows and windows.window.slide,
       judges_rows = true, goes_by_clock = not before.event,
       awaits_snapshots = awaits_snapshots(before),
+      counts_from_window = checked.silent_after and before.event and before.changes
+         and before.windowed and editions.follows("corrected_silence") or nil,
       slide = checked.slide, needs_output = true, gets_value_first = true }
    local rows = follow_changes(stream, before, checked)
    node.shown = rows ~= stream and rows.node or nil
@@ -304,6 +306,7 @@ return {
             forget_ms = given.forget_after, clear_ms = given.clear_hold, slide_ms = node.slide,
             may_begin_late = true, max_outage_ms = given.max_outage,
             awaits_snapshots = node.awaits_snapshots, may_wake = node.may_wake,
+            counts_from_window = node.counts_from_window,
             keeps_well = node.keeps_well, reads_tables = node.reads_tables,
             follows_tables = node.follows_tables, rule_caveat = node.rule_caveat,
             may_get_nothing = given.keys and node.event
