@@ -18,10 +18,10 @@ local function limits_of(delay, steps)
    return limits
 end
 
-it("the limit is a minute and a batch beyond what the script allows", function()
+it("the limit is a minute and a batch beyond max_delay, at the step that decides", function()
    assert.same({ 6 }, limits_of("5m", ":key_by('k'):tumbling('1h'):count()"))
-   assert.same({ 16 },
-      limits_of("5m", ":drop_duplicates('k', { within = '1h', take_late = '10m' })"))
+   assert.same({ false, 6 }, limits_of("5m",
+      ":drop_duplicates('k', { within = '1h' }):key_by('k'):tumbling('1h'):count()"))
 end)
 
 it("there is none without max_delay", function()

@@ -34,7 +34,7 @@ return {
          write = "To decide by the record's own time, put `event_time()` before it.",
       },
       reports_again = {
-         of = "`map_with_state` after `changes()`, when an edit changes its meaning",
+         of = "`map_with_state` after `changes()` or `updates()`, when an edit changes its meaning",
          v1 = "it follows `on_change`.",
          v2 = "it is not rebuilt unasked, because that would send its notices again.",
          write = "Choose with `--keep-state` or `--rebuild`.",
@@ -45,11 +45,11 @@ return {
          v2 = "records and `timeout` go by event time.",
          write = 'For the order of arrival, write `order = "arrival"`.',
       },
-      unlisted_late = {
-         of = "`drop_duplicates` before `running()`, with `late_records()`",
-         v1 = "it passes records that are up to `within` late, with a warning.",
-         v2 = "it is refused without `take_late`.",
-         write = 'To reject and list them, write `take_late = "0s"`.',
+      late_repeats = {
+         of = "`drop_duplicates` without `take_late`, before `late_records()`",
+         v1 = "a late repeat of a counted record may be listed.",
+         v2 = "it drops such repeats if a window lists the late records, and is otherwise refused.",
+         write = "Choose with `take_late`.",
       },
    },
    stages = {

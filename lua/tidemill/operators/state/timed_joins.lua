@@ -12,6 +12,7 @@ local rooms = require "tidemill.api.rooms"
 local step_names = require "tidemill.api.step_names"
 local table_versions = require "tidemill.operators.state.table_versions"
 local time_order = require "tidemill.operators.state.time_order"
+local units = require "tidemill.api.units"
 
 local M = {}
 
@@ -116,18 +117,40 @@ local function drops_missed(input, within)
    return within and not input.event and editions.follows("missed_duplicates") or nil
 end
 
---- Before running(), no window says what is late. A script that lists its late records expects
---- max_delay to say it.
----@param node table of drop_duplicates
-local function doubt_late_records(node)
-   if not (node.takes_late_for_all and node.late_readers) or node.is_late_doubted then return end
-   node.is_late_doubted = true
-   local text = "drop_duplicates: before running(), it passes records that are up to "
-      .. "`within` behind the watermark, and late_records() lacks them. To reject and list "
-      .. 'them, write take_late = "0s"; to count them, give take_late a duration. For a limit by '
-      .. "the clock, filter by mill.now() - mill.time(e.time)"
-   doubts.at_start(node, text)
-   editions.refuse("unlisted_late", text, node)
+local WHICH_LATE = "drop_duplicates: say which records late_records() is to list. "
+   .. 'take_late = "0s" rejects and lists all that are behind the watermark, repeats too; '
+   .. "take_late = %q drops the repeats among them, and passes the others on"
+
+--- A late record may repeat one that has counted. If windows list their own late records, the stage
+--- can drop the repeats and pass the others to them. Otherwise only the script knows what is late.
+---@param node table of drop_duplicates, without the option take_late
+local function review_late_records(node)
+   if not node.late_readers then return end
+   local is_listed_later = node.windows_after[1] ~= nil
+   for _, stage in ipairs(node.windows_after) do
+      is_listed_later = is_listed_later and stage.late_readers ~= nil
+   end
+   if not is_listed_later then
+      local text = WHICH_LATE:format(units.format_duration(node.within))
+      doubts.at_start(node, text)
+      editions.refuse("late_repeats", text, node)
+   elseif editions.follows("late_repeats", node) then
+      node.takes_late = math.max(node.takes_late, node.within)
+   end
+end
+
+--- Let the steps after drop_duplicates decide how late a record may be.
+---@param node table
+---@param has_default boolean? it refuses late records, and the script has not said which
+local function follow_windows(node, has_default)
+   node.windows_after = {}
+   node.review = has_default and node.within and review_late_records or nil
+   --- A stage after it takes records that are `ms` behind the watermark; nil: all.
+   function node.wait_for(ms, stage)
+      if not has_default then return end
+      node.takes_late = math.max(node.takes_late or 0, ms or node.within or 0)
+      table.insert(node.windows_after, stage)
+   end
 end
 
 --- Records that are equal by f, each once.
@@ -155,15 +178,7 @@ function M.METHODS.drop_duplicates(stream, f, given)
       drops_missed = drops_missed(stream.node, within),
    }
    time_order.add_order("drop_duplicates", node, before.node, checked.order)
-   --- A window after it takes records that are `ms` behind the watermark; nil: all.
-   function node.wait_for(ms)
-      if node.refuses_late and not checked.take_late then
-         node.takes_late = math.max(node.takes_late or 0, ms or within or 0)
-         node.takes_late_for_all = node.takes_late_for_all or not ms
-         doubt_late_records(node)
-      end
-   end
-   node.on_late_reader = doubt_late_records
+   follow_windows(node, node.refuses_late and not checked.take_late)
    return node, before
 end
 

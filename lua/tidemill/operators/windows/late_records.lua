@@ -7,8 +7,7 @@
 ---     input ─┬─ stage
 ---            └─ late_records ─ union with those of other stages
 ---
---- Its node has `late_for`, the stage's node, which lists such nodes in `late_readers`, and
---- may have a function `on_late_reader`.
+--- Its node has `late_for`, the stage's node, which lists such nodes in `late_readers`.
 local inputs = require "tidemill.api.inputs"
 local key_periods = require "tidemill.api.stages.key_periods"
 local old_records = require "tidemill.operators.windows.old_records"
@@ -107,7 +106,6 @@ local function add_reader(stream, stage, input)
    late.node.event = nil -- they would be late again
    stage.late_readers = stage.late_readers or {}
    table.insert(stage.late_readers, late.node)
-   if stage.on_late_reader then stage.on_late_reader(stage) end
    return late
 end
 

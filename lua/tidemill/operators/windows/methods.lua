@@ -89,7 +89,8 @@ local function open_way(window, node, found)
    found.seen[node] = true
    if node.wait_for then
       local slower = math.max(0, delay_of(window) - delay_of(node)) -- after a union
-      node.wait_for(not window.window.is_endless and reach_of(window.window) + slower or nil)
+      node.wait_for(not window.window.is_endless and reach_of(window.window) + slower or nil,
+         window)
    elseif node.refuses_late or node.window then
       table.insert(found.blocks, node)
       return

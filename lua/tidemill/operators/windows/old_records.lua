@@ -26,10 +26,11 @@ end
 
 --- The age at which the records of a reader's input are doubted.
 ---@param reader table a node of late_records
----@return number? ms nil: the script has set no max_delay, or the age of a record says nothing
+---@return number? ms nil: the script asks for old records, or their age says nothing
 function M.limit_of(reader)
    local stage, delay_ms = reader.late_for, 0
    if stage.window and (stage.window.correct_for or 0) > 0 then return nil end
+   if (stage.takes_late or 0) > 0 then return nil end -- a later step may list what it takes
    for _, node in ipairs((inputs.up_to(reader.input))) do
       if delays(node) then return nil end
    end
@@ -37,7 +38,7 @@ function M.limit_of(reader)
       delay_ms = math.max(delay_ms, event.options.max_delay)
    end
    if delay_ms == 0 then return nil end
-   return delay_ms + (stage.takes_late or 0) + reader.job.options.batch + GRACE_MS
+   return delay_ms + reader.job.options.batch + GRACE_MS
 end
 
 ---@param linker table
