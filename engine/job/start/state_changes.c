@@ -26,6 +26,7 @@ struct upstream {
     bool is_refreshed;       /* a stage that is not built computes its input again */
     bool reports_difference; /* ...and changes() makes events of that */
     bool reports_all;        /* a new changes() makes events of all current rows */
+    bool reports_again;      /* ...because it was reset */
     int64_t mixed_until_ms;
 };
 
@@ -315,12 +316,11 @@ static bool differs(const struct deciding *d)
     return has_memory(d) && d->change->lineage.verdict != LINEAGE_SAME;
 }
 
-/* A changes() that begins again reports rows that a kept state after it has had already. If the
- * rules differ, it may be on a new branch instead. */
+/* A changes() that begins again reports rows that a kept state after it has had already. */
 static bool note_repeated_rows(const struct deciding *d)
 {
     struct lineage_change *c = &d->change->lineage;
-    if (!d->up->reports_all || !has_memory(d) || c->verdict != LINEAGE_SAME || c->rules != NULL) {
+    if (!d->up->reports_again || !has_memory(d) || c->verdict != LINEAGE_SAME) {
         return false;
     }
     memory_free(c->what);
@@ -457,6 +457,7 @@ static void note_reports(struct deciding *d, uint32_t stage)
     if (settings_flag(&d->stage->settings, "reports_rows")) {
         bool is_new = d->change->outcome >= STATE_NEW;
         d->up->reports_all = d->up->reports_all || is_new;
+        d->up->reports_again = d->up->reports_again || d->change->outcome == STATE_RESET;
         d->up->reports_difference = d->up->reports_difference || (!is_new && d->up->is_refreshed);
     }
 }
@@ -567,6 +568,7 @@ static void join_inputs(const struct graph_operator *o, struct upstream *all, st
         up->is_refreshed = up->is_refreshed || in->is_refreshed;
         up->reports_difference = up->reports_difference || in->reports_difference;
         up->reports_all = up->reports_all || in->reports_all;
+        up->reports_again = up->reports_again || in->reports_again;
         up->mixed_until_ms =
             in->mixed_until_ms > up->mixed_until_ms ? in->mixed_until_ms : up->mixed_until_ms;
     }

@@ -133,3 +133,13 @@ def test_a_state_is_told_that_a_reset_changes_reports_all_rows_again(place):
     job.feed("in/1.json", '{"id":1,"wh":6}\n')
     job.stop()
     assert output(place)[-1] == [1, 12]
+
+
+def test_a_new_branch_with_a_changes_of_its_own_keeps_the_state(place):
+    (place / "more").mkdir()
+    more = """job:file_stream("more", { format = "json" }):key_by("wh"):latest():map_values("id")
+       :changes():named("more")"""
+    job = start_and_edit(place, (OF_ROWS % 2, SUMMED),
+                         (OF_ROWS % 2, SUMMED.replace(':key_by("key")', f':union({more}):key_by("key")')))
+    assert "once more" not in place.run("reload", "bills").exits(0).out.decode()
+    job.stop()
