@@ -260,7 +260,11 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
                 const struct alert_sample *s, struct alert_rows *rows)
 {
     bool is_correction = r->counts_from_window && s->end_ms > 0 && (uint64_t)s->end_ms <= time_ms;
-    k->last_ms = is_correction ? (uint64_t)s->end_ms - 1 : time_ms;
+    uint64_t heard_ms = is_correction ? (uint64_t)s->end_ms - 1 : time_ms;
+    if (k->status == ALERT_UNKNOWN && r->forget_ms > 0 && heard_ms + r->forget_ms < time_ms) {
+        return;
+    }
+    k->last_ms = heard_ms;
     k->is_awaited = false;
     uint64_t for_ms = r->asks_silence ? s->answers.silent_ms : r->silent_ms;
     if (k->status == ALERT_SILENT && for_ms > 0 && k->last_ms + for_ms < time_ms) {

@@ -14,8 +14,8 @@ local ONLY_LAST = "alert: %s gives only a key's last value of each batch. To hav
 local BACKLOG = "%s has got records that are %s apart in one batch, and the alert at %s sees only "
    .. "the rows at the end of a batch. It may miss a problem that began and ended in between, or "
    .. "fire for a deadline that was moved in between. To have it see each version, give it events: "
-   .. 'those of over { rows = "all" } in place of running(), with updates() before that if results '
-   .. "are corrected; or the union of both sides in place of a join"
+   .. 'those of over { rows = "all" } in place of running(), after windows without '
+   .. "correct_for; or the union of both sides in place of a join"
 
 --- Whether a node's rows are not just those of its inputs, mapped, stamped or joined.
 ---@param node table
@@ -62,9 +62,13 @@ end
 ---@param limit_ms number
 ---@return fun(w: table, node: table)
 local function new_watch(line, limit_ms)
-   local batch_ms, first_ms, last_ms = nil, 0, 0
-   local function see(time_ms, now_ms, label)
-      if now_ms ~= batch_ms then batch_ms, first_ms, last_ms = now_ms, time_ms, time_ms end
+   local batch_ms, first_ms, last_ms, reached_ms = nil, 0, 0, 0
+   local function see(time_ms, now_ms, label, has_corrections)
+      if now_ms ~= batch_ms then
+         reached_ms = math.max(reached_ms, last_ms)
+         batch_ms, first_ms, last_ms = now_ms, math.huge, 0
+      end
+      if has_corrections and time_ms <= reached_ms then return end
       first_ms, last_ms = math.min(first_ms, time_ms), math.max(last_ms, time_ms)
       if last_ms - first_ms < limit_ms then return end
       limit_ms = math.huge
@@ -72,8 +76,8 @@ local function new_watch(line, limit_ms)
          BACKLOG:format(label, units.format_duration(last_ms - first_ms), line))
    end
    return function(w, node)
-      w:add("%s(%s, ctl.time_ms, %q)", w:constant(w:fresh("see"), see), w.time,
-         step_names.label(node))
+      w:add("%s(%s, ctl.time_ms, %q, %s)", w:constant(w:fresh("see"), see), w.time,
+         step_names.label(node), tostring(node.reads_changes == true))
    end
 end
 
