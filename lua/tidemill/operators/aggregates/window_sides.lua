@@ -91,7 +91,7 @@ local SHIFTED = "%s: no rows will match: one key is shifted to another period, b
 ---@return table joined
 function M.watch_keys(name, left, right, joined)
    if not (left.windowed and right.windowed) then return joined end
-   local stage = inputs.nearest_stage(joined.node)
+   local stage = assert(inputs.nearest_stage(joined.node))
    local function report()
       doubts.at_start(stage, SHIFTED:format(name))
       editions.refuse("different_windows", SHIFTED:format(name), stage)

@@ -4,6 +4,7 @@ local caller = require "tidemill.api.caller"
 local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
 local step_names = require "tidemill.api.step_names"
+local summary = require "tidemill.analysis.summary"
 
 local M = {}
 
@@ -44,9 +45,25 @@ end
 ---@param input table of that step
 ---@param timeout_ms number?
 function M.check_timeout(input, timeout_ms)
-   local stage = timeout_ms and M.find_windows(input)
+   if not timeout_ms then return end
+   local stage = M.find_windows(input)
    if not stage or is_in_step(stage.window, timeout_ms) then return end
    doubts.at_start({ job = input.job, line = caller.line() }, text_of(stage))
+end
+
+--- A timer at the start of a window, such as midnight, misses only the records of that moment. That
+--- matters if the function counts from their times.
+---@param node table of map_with_state
+---@return boolean
+local function reads_time_field(node)
+   local read = {}
+   for _, field in ipairs((summary.of(node.fn):fields_read(2))) do
+      read[field.path[#field.path]] = true
+   end
+   for _, event in ipairs(node.event) do
+      if not event.field or read[event.field] then return true end
+   end
+   return false
 end
 
 --- Make the function to which State:wake_at gives its timer.
@@ -56,9 +73,10 @@ end
 function M.watch(plan, node)
    local stage = node.is_by_time and node.has_timers and node.input and M.find_windows(node.input)
    if not stage or doubts.is_ignored(plan, node.line) then return nil end
-   local window, is_said = stage.window, false
+   local window, is_said, may_tie = stage.window, false, reads_time_field(node)
    return function(timer_ms, call_ms)
       if is_said or not timer_ms or is_in_step(window, timer_ms - call_ms) then return end
+      if not may_tie and is_in_step(window, timer_ms - call_ms - 1) then return end
       is_said = true
       doubts.say("early timer at " .. node.line, node.line .. ": " .. text_of(stage))
    end

@@ -2,6 +2,7 @@
 --- their state when the watermark has passed it. C does their work (latest.h and duplicates.h
 --- of engine/operators/state). Other joins in event time are in the room operators/joins.
 local caller = require "tidemill.api.caller"
+local collections = require "tidemill.values.collections"
 local doubts = require "tidemill.api.doubts"
 local duplicates = require "tidemill.operators.state.duplicates"
 local editions = require "tidemill.api.editions"
@@ -121,16 +122,12 @@ local WHICH_LATE = "drop_duplicates: say which records late_records() is to list
    .. 'take_late = "0s" rejects and lists all that are behind the watermark, repeats too; '
    .. "take_late = %q drops the repeats among them, and passes the others on"
 
---- A late record may repeat one that has counted. If windows list their own late records, the stage
---- can drop the repeats and pass the others to them. Otherwise only the script knows what is late.
+--- A late record may repeat one that has counted. If a window lists its late records, the stage
+--- can drop the repeats and pass the others on. Otherwise only the script knows what is late.
 ---@param node table of drop_duplicates, without the option take_late
 local function review_late_records(node)
    if not node.late_readers then return end
-   local is_listed_later = node.windows_after[1] ~= nil
-   for _, stage in ipairs(node.windows_after) do
-      is_listed_later = is_listed_later and stage.late_readers ~= nil
-   end
-   if not is_listed_later then
+   if not collections.having(node.windows_after, "late_readers")[1] then
       local text = WHICH_LATE:format(units.format_duration(node.within))
       doubts.at_start(node, text)
       editions.refuse("late_repeats", text, node)
