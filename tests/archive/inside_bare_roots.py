@@ -35,6 +35,11 @@ def test_the_job_of_the_readme_runs(place, root):
 
 
 @pytest.mark.parametrize("root", roots.ALL)
+def test_the_first_job_of_the_readme_runs_and_reloads(run_tests, root):
+    run_suite(run_tests, root, "tests/e2e/test_readme.py::test_the_first_job_needs_only_the_program")
+
+
+@pytest.mark.parametrize("root", roots.ALL)
 def test_a_new_job_passes_its_tests(place, root):
     env = roots.environment(root)
     place.run("new", "shop", env=env).exits(0)
