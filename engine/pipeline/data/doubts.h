@@ -24,7 +24,7 @@
 void doubts_note(const char *topic, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #pragma GCC visibility push(default)
-/** Whether any thread has first given another form for this topic. @param form  not 0 */
+/** Whether any thread has first given another form for this topic. 0 is none, and only asks. */
 bool mill_doubt_differs(const char *topic, uint32_t form);
 /**
  * A name has not occurred so far. A later text replaces the earlier one.

@@ -6,9 +6,17 @@ local ignored = require "tidemill.api.ignored"
 
 local M = {}
 
+abi.ffi.cdef "bool mill_doubt_differs(const char *topic, uint32_t form);"
+
 ---@param topic string only its first warning is given
 ---@param text string
 function M.say(topic, text) abi.C.mill_doubt(topic, text) end
+
+--- Whether any worker has first given another form for this topic.
+---@param topic string
+---@param form number 0 only asks whether one has given any
+---@return boolean
+function M.differs(topic, form) return abi.C.mill_doubt_differs(topic, form) end
 
 --- A warning about the script itself, for the start and for `lint`, where its code is T114.
 ---@param place { job: table, line: string } such as a node

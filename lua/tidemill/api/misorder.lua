@@ -11,10 +11,7 @@ local step_names = require "tidemill.api.step_names"
 local C = abi.C
 local type, abs = type, math.abs
 
-abi.ffi.cdef [[
-uint32_t mill_time_form(const char *text, size_t size);
-bool mill_doubt_differs(const char *topic, uint32_t form);
-]]
+abi.ffi.cdef "uint32_t mill_time_form(const char *text, size_t size);"
 
 local M = {}
 
@@ -56,7 +53,7 @@ function M.lone_site() return {} end
 ---@param site integer|table
 local function meet_time(text, form, site)
    local differs = form == UNSORTED or time_forms[site] ~= nil
-      or type(site) == "number" and C.mill_doubt_differs("times at " .. site, form)
+      or type(site) == "number" and doubts.differs("times at " .. site, form)
    time_forms[site] = form
    if not differs then return end
    has_said_times = true
@@ -85,7 +82,7 @@ function M.check_key(v, site)
    local form = decimals.is_one(v) and DECIMAL or INTEGER
    if has_said_large or form == large_forms[site] then return end
    large_forms[site] = form
-   has_said_large = C.mill_doubt_differs("large numbers at " .. site, form)
+   has_said_large = doubts.differs("large numbers at " .. site, form)
    if has_said_large then doubts.say("compared large numbers", LARGE) end
 end
 

@@ -30,7 +30,7 @@ STEPS = [
     'keyed:join(keyed:filter(|_, e| -> e.n == 1), { within = "10m" })',
     'keyed:join_latest(keyed:filter(|_, e| -> e.n == 1))',
     'keyed:join_latest(keyed:latest())',
-    'timed:drop_duplicates("i", { within = "1h" })',
+    'timed:drop_duplicates("i", { within = "1h", take_late = "0s" })',
     'timed:drop_duplicates("i", { within = "1h", take_late = "2h" })',
     'timed:drop_duplicates("i", { within = "1h", take_late = "2h", order = "time" })',
 ]

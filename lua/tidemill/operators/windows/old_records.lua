@@ -1,7 +1,7 @@
 --- Warns if a step takes a record that is much older than max_delay, in a script that lists its
 --- late records. Its author may have taken max_delay for a limit on a record's age.
 ---
---- A job knows only when it has read a record, and not when that has arrived. So a worker warns
+--- A job knows only when it has read a record, and not when that has arrived. So it warns
 --- only after a batch with a recent record: before that, it may be reading a backlog.
 local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
@@ -41,17 +41,27 @@ function M.limit_of(reader)
    return delay_ms + reader.job.options.batch + GRACE_MS
 end
 
+--- The workers share the first batch that had a recent record, as this number.
+---@param batch_ms number
+---@return number
+local function form_of(batch_ms) return batch_ms % 2 ^ 31 + 1 end
+
 ---@param linker table
 ---@param reader table
 ---@return table made
 local function make_watch(linker, reader)
-   local watch = { recent_ms = math.huge } -- the time of the first batch with a recent record
+   local topic, watch = "old record at " .. reader.line, { has_recent = false, asked_ms = -1 }
    local is_meant = doubts.is_ignored(linker.plan, reader.line)
-   function watch.warn(age_ms)
-      watch.recent_ms = math.huge
-      if is_meant then return end
-      doubts.say("old record at " .. reader.line, TEXT:format(reader.line,
-         step_names.label(reader.late_for), units.format_duration(age_ms - age_ms % 1000)))
+   function watch.note_recent(batch_ms)
+      watch.has_recent = true
+      doubts.differs(topic, form_of(batch_ms))
+   end
+   function watch.note_old(batch_ms, age_ms)
+      watch.asked_ms = batch_ms
+      if is_meant or not doubts.differs(topic, 0) then return end
+      if not doubts.differs(topic, form_of(batch_ms)) then return end
+      doubts.say(topic, TEXT:format(reader.line, step_names.label(reader.late_for),
+         units.format_duration(age_ms - age_ms % 1000)))
    end
    return { watch = watch }
 end
@@ -66,8 +76,9 @@ function M.write(w, reader, is_taken)
    local watch = w:made("old" .. reader.id, reader, make_watch, "watch")
    w:add("local age = ctl.time_ms - ctl.lead_ms - %s", w.time)
    w:add("if age <= %.0f then", limit_ms)
-   w:add("if ctl.time_ms < %s.recent_ms then %s.recent_ms = ctl.time_ms end", watch, watch)
-   w:add("elseif ctl.time_ms > %s.recent_ms and %s then %s.warn(age) end", watch, is_taken, watch)
+   w:add("if not %s.has_recent then %s.note_recent(ctl.time_ms) end", watch, watch)
+   w:add("elseif ctl.time_ms ~= %s.asked_ms and %s then", watch, is_taken)
+   w:add("%s.note_old(ctl.time_ms, age) end", watch)
 end
 
 return M

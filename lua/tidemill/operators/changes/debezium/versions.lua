@@ -73,7 +73,7 @@ function M.make(_, node)
 
    local function see_table(name)
       last = name
-      if C.mill_doubt_differs("tables at " .. node.line, C.mill_hash(name, #name) % 2 ^ 31 + 1) then
+      if doubts.differs("tables at " .. node.line, C.mill_hash(name, #name) % 2 ^ 31 + 1) then
          watches_tables = false
          doubts.say("joined tables at " .. node.line, TABLES:format(node.line, name))
       end
