@@ -76,6 +76,7 @@ local function new_watch(line, limit_ms)
          BACKLOG:format(label, units.format_duration(last_ms - first_ms), line))
    end
    return function(w, node)
+      if not w.time then return end -- only the other side of a join has times
       w:add("%s(%s, ctl.time_ms, %q, %s)", w:constant(w:fresh("see"), see), w.time,
          step_names.label(node), tostring(node.reads_changes == true))
    end
