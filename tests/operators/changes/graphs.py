@@ -376,7 +376,8 @@ class Graph:
         kind = self.random.choice(kinds)
         method = "join" if kind == "inner" else f"{kind}_outer_join"
         both = left.window and right.window
-        ws, we = (f"max(coalesce(l.{end}, 0), coalesce(r.{end}, 0))" for end in ("ws", "we"))
+        sides = ("l", "r") if left.window else ("r", "l")  # a window may start before 0
+        ws, we = (f"coalesce({sides[0]}.{end}, {sides[1]}.{end})" for end in ("ws", "we"))
         time = f"{we} - 1" if left.window or right.window else \
             "max(coalesce(l.t, 0), coalesce(r.t, 0))"
         self.used.add(method)
