@@ -30,7 +30,7 @@ _Static_assert(sizeof(struct mill_column) == 16, "mill_column");
 _Static_assert(sizeof(struct mill_summaries) == 64, "mill_summaries");
 _Static_assert(sizeof(struct mill_period) == 24, "mill_period");
 _Static_assert(sizeof(struct mill_time_form) == 24, "mill_time_form");
-_Static_assert(sizeof(struct mill_table) == 32, "mill_table");
+_Static_assert(sizeof(struct mill_table) == 40, "mill_table");
 _Static_assert(sizeof(struct mill_rank) == 40, "mill_rank");
 _Static_assert(sizeof(struct mill_place) == 64, "mill_place");
 _Static_assert(sizeof(struct mill_message) == 64, "mill_message");

@@ -258,6 +258,7 @@ struct mill_table {
     struct mill_slot *slots; /* moves when the table grows: read it again for each record */
     struct mill_span *spans; /* by slot, if it knows its times; moves likewise */
     double needed_ms;        /* of windows: panes (of sessions: records) before it are late */
+    double watermark_ms;     /* the stage's, before the batch */
     uint32_t full;           /* set when the table has outgrown its budget */
     uint32_t reserved;
 };

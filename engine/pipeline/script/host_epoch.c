@@ -101,6 +101,7 @@ static void begin_times(struct host *h)
         int64_t needed_ms = g->stages[i].is_by_batch ? h->epoch.time_ms - h->epoch.shift_ms
                                                      : needed_from(&g->stages[i], watermark);
         h->stages[i].table.shared.needed_ms = (double)needed_ms;
+        h->stages[i].table.shared.watermark_ms = (double)watermark;
     }
     for (uint32_t i = 0; i < g->event_count; i++) {
         bool is_bound = h->epoch.latest_ms != WATERMARK_END;

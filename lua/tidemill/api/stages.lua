@@ -10,8 +10,7 @@
 ---                (compile/bounds.lua). By default that is its window, or else its input's states
 ---     gather     function(w, node, stage, input): writes what the loop does with a record that
 ---                comes to the stage by one of its inputs, from 0 (compile/writer.lua). Without it,
----                the engine gets all pairs by key. A later step may add functions(w, node) to the
----                node's list `watches`. They write first, and use neither key nor value
+---                the engine gets all pairs by key. Watches write first (M.add_watch)
 ---     takes_bytes  function(node): whether `gather` does nothing with the key and the value but to
 ---                give them to values.key and values.pack (compile/bytes.lua); "keys": that holds
 ---                only of the key
@@ -145,6 +144,14 @@ function M.install(methods, room)
          methods[name] = function(self, ...) return M.add(self, kind, name, method, ...) end
       end
    end
+end
+
+--- Let a later step look at the records that come to a stage.
+---@param node table of the stage
+---@param write fun(w: table, node: table) its code may use a record's time, but not key or value
+function M.add_watch(node, write)
+   node.watches = node.watches or {}
+   table.insert(node.watches, write)
 end
 
 return M

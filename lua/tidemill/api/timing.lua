@@ -108,6 +108,15 @@ function M.find_window_loss(node)
    return node.input.windowed and node or M.find_window_loss(node.input)
 end
 
+--- The longest max_delay of some event times.
+---@param events table[]? nodes of event_time
+---@return number ms
+function M.max_delay_of(events)
+   local ms = 0
+   for _, event in ipairs(events or {}) do ms = math.max(ms, event.options.max_delay) end
+   return ms
+end
+
 --- How far a node's watermark is behind that of its event_time. Outer joins delay it for what
 --- follows them. Sessions wait 1 ms: a record at the watermark is on time, and touches a session
 --- that ends there.

@@ -138,6 +138,14 @@ function Writer:table(stage, field)
    return self:upvalue(name, { kind = "table", stage = stage, field = field })
 end
 
+local function make_table(linker, node)
+   return { pointer = linker:table(linker.plan.stage_of[node]).pointer }
+end
+
+--- Name the struct mill_table of a stage, also in a loop that does not end there.
+---@param node table of the stage
+function Writer:table_of(node) return self:made("table" .. node.id, node, make_table, "pointer") end
+
 --- Name a value that an operator makes for its loops, once in each worker.
 ---@param make function(linker, node): makes a table of such values. It may have two functions more:
 ---   forget() is called after the node's stage has forgotten its keys, and reset() after a call of

@@ -3,7 +3,9 @@
 local caller = require "tidemill.api.caller"
 local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
+local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
+local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -56,19 +58,15 @@ local function find_combined(before, has_deadline)
    return found
 end
 
---- Make the entry of `watches` (api/stages.lua) that warns once, if the records that a worker gives
+--- Make the watch (api/stages.lua) that warns once, if the records that a worker gives
 --- to some stages in one batch are far apart in time.
 ---@param line string of the alert
 ---@param limit_ms number
 ---@return fun(w: table, node: table)
 local function new_watch(line, limit_ms)
-   local batch_ms, first_ms, last_ms, reached_ms = nil, 0, 0, 0
-   local function see(time_ms, now_ms, label, has_corrections)
-      if now_ms ~= batch_ms then
-         reached_ms = math.max(reached_ms, last_ms)
-         batch_ms, first_ms, last_ms = now_ms, math.huge, 0
-      end
-      if has_corrections and time_ms <= reached_ms then return end
+   local batch_ms, first_ms, last_ms = nil, 0, 0
+   local function see(time_ms, now_ms, label)
+      if now_ms ~= batch_ms then batch_ms, first_ms, last_ms = now_ms, math.huge, 0 end
       first_ms, last_ms = math.min(first_ms, time_ms), math.max(last_ms, time_ms)
       if last_ms - first_ms < limit_ms then return end
       limit_ms = math.huge
@@ -77,8 +75,10 @@ local function new_watch(line, limit_ms)
    end
    return function(w, node)
       if not w.time then return end -- only the other side of a join has times
-      w:add("%s(%s, ctl.time_ms, %q, %s)", w:constant(w:fresh("see"), see), w.time,
-         step_names.label(node), tostring(node.reads_changes == true))
+      local is_new = node.reads_changes -- corrections are behind the watermark
+         and ("%s >= %s.watermark_ms"):format(w.time, w:table_of(node))
+      w:add("if %s then %s(%s, ctl.time_ms, %q) end", is_new or "true",
+         w:constant(w:fresh("see"), see), w.time, step_names.label(node))
    end
 end
 
@@ -87,15 +87,9 @@ end
 ---@param judged_ms number
 ---@param has_deadline boolean
 local function watch_backlogs(before, judged_ms, has_deadline)
-   local delay_ms = 0
-   for _, event in ipairs(before.event or before.row_time) do
-      delay_ms = math.max(delay_ms, event.options.max_delay)
-   end
+   local delay_ms = timing.max_delay_of(before.event or before.row_time)
    local watch = new_watch(caller.line(), judged_ms + delay_ms)
-   for _, node in ipairs(find_combined(before, has_deadline)) do
-      node.watches = node.watches or {}
-      table.insert(node.watches, watch)
-   end
+   for _, node in ipairs(find_combined(before, has_deadline)) do stages.add_watch(node, watch) end
 end
 
 --- Have the stages before an alert warn of versions that are far enough apart to have fired.

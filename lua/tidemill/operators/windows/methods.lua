@@ -16,6 +16,7 @@ local rooms = require "tidemill.api.rooms"
 local rows = require "tidemill.operators.changes.rows"
 local sketches = require "tidemill.api.sketches"
 local step_names = require "tidemill.api.step_names"
+local timing = require "tidemill.api.timing"
 local top_keys = require "tidemill.operators.windows.top_keys"
 local units = require "tidemill.api.units"
 
@@ -67,15 +68,6 @@ local function reach_of(window)
    return window.correct_for and 2 * size + window.correct_for or size
 end
 
---- The longest max_delay of a node's event times.
----@param node table
----@return number ms
-local function delay_of(node)
-   local ms = 0
-   for _, event in ipairs(node.event or {}) do ms = math.max(ms, event.options.max_delay) end
-   return ms
-end
-
 --- Let the records that a window takes reach it. An operator before it that has `wait_for` takes
 --- them, too.
 ---@param found { seen: table, blocks: table[], is_open: boolean? } gets the other operators, for
@@ -88,7 +80,9 @@ local function open_way(window, node, found)
    end
    found.seen[node] = true
    if node.wait_for then
-      local slower = math.max(0, delay_of(window) - delay_of(node)) -- after a union
+      -- After a union, the window may wait longer than this input.
+      local slower = timing.max_delay_of(window.event) - timing.max_delay_of(node.event)
+      slower = math.max(0, slower)
       node.wait_for(not window.window.is_endless and reach_of(window.window) + slower or nil,
          window)
    elseif node.refuses_late or node.window then
