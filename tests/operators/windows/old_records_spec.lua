@@ -28,6 +28,11 @@ it("there is none without max_delay", function()
    assert.same({ false }, limits_of("0s", ":key_by('k'):tumbling('1h'):count()"))
 end)
 
-it("there is none after a step that makes records wait", function()
-   assert.same({ 6, false }, limits_of("5m", ":key_by('k'):in_time_order():tumbling('1h'):count()"))
+it("it holds after a step that makes records wait", function()
+   assert.same({ 6, 6 }, limits_of("5m", ":key_by('k'):in_time_order():tumbling('1h'):count()"))
+end)
+
+it("there is none after a window that asks for old records", function()
+   assert.same({ false, false }, limits_of("5m",
+      ":key_by('k'):tumbling('1m', { correct_for = '1h' }):count():updates():tumbling('1h'):sum()"))
 end)

@@ -106,6 +106,7 @@ local function add_reader(stream, stage, input)
    late.node.event = nil -- they would be late again
    stage.late_readers = stage.late_readers or {}
    table.insert(stage.late_readers, late.node)
+   old_records.watch_earlier(late.node)
    return late
 end
 
@@ -134,10 +135,6 @@ local function method(stream, given)
    return nil, all
 end
 
-local function make_bound(linker, node)
-   return { table = linker:table(linker.plan.stage_of[node.late_for]).pointer }
-end
-
 --- Write what the stage compares with its bound.
 ---@param w table
 ---@param stage table
@@ -158,8 +155,7 @@ local function write(w, node)
    local stage, value, record = node.late_for, w:fresh("v"), w:fresh("r")
    w:enter(node)
    w:add("do")
-   local is_taken = ("%s >= %s.needed_ms"):format(write_time(w, stage),
-      w:made("late" .. node.id, node, make_bound, "table"))
+   local is_taken = ("%s >= %s.needed_ms"):format(write_time(w, stage), w:table_of(stage))
    old_records.write(w, node, is_taken)
    w:skip_if(node, is_taken)
    w:add("end")

@@ -3,9 +3,15 @@
 ---
 --- A job knows only when it has read a record, and not when that has arrived. So it warns
 --- only after a batch with a recent record: before that, it may be reading a backlog.
+---
+--- The time that a record waits in an earlier stage is not its age. One that is behind the
+--- watermark never waits, so it is checked where it may be listed. Any other is late for no stage,
+--- so it is checked before it waits.
 local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
+local stages = require "tidemill.api.stages"
 local step_names = require "tidemill.api.step_names"
+local timing = require "tidemill.api.timing"
 local units = require "tidemill.api.units"
 
 local M = {}
@@ -24,20 +30,35 @@ local function delays(node)
       or node.changes)
 end
 
+--- Whether a node asks for old records, or gives old rows again when others change.
+---@param node table
+---@return boolean?
+local function gives_old(node)
+   return node.window and (node.window.correct_for or 0) > 0
+      or node.reads_changes and not node.is_report
+end
+
+--- The stages before a node that may delay its records, each after its inputs.
+---@param node table
+---@return table[] stages
+local function find_delays(node)
+   local found = {}
+   for _, before in ipairs((inputs.up_to(node))) do
+      if before ~= node and delays(before) then found[#found + 1] = before end
+   end
+   return found
+end
+
 --- The age at which the records of a reader's input are doubted.
 ---@param reader table a node of late_records
 ---@return number? ms nil: the script asks for old records, or their age says nothing
 function M.limit_of(reader)
-   local stage, delay_ms = reader.late_for, 0
-   if stage.window and (stage.window.correct_for or 0) > 0 then return nil end
+   local stage, delay_ms = reader.late_for, timing.max_delay_of(reader.input.event)
+   if delay_ms == 0 or gives_old(stage) then return nil end
    if (stage.takes_late or 0) > 0 then return nil end -- a later step may list what it takes
-   for _, node in ipairs((inputs.up_to(reader.input))) do
-      if delays(node) then return nil end
+   for _, node in ipairs(find_delays(reader)) do
+      if gives_old(node) then return nil end
    end
-   for _, event in ipairs(reader.input.event or {}) do
-      delay_ms = math.max(delay_ms, event.options.max_delay)
-   end
-   if delay_ms == 0 then return nil end
    return delay_ms + reader.job.options.batch + GRACE_MS
 end
 
@@ -56,29 +77,54 @@ local function make_watch(linker, reader)
       watch.has_recent = true
       doubts.differs(topic, form_of(batch_ms))
    end
-   function watch.note_old(batch_ms, age_ms)
+   function watch.note_old(batch_ms, age_ms, label)
       watch.asked_ms = batch_ms
       if is_meant or not doubts.differs(topic, 0) then return end
       if not doubts.differs(topic, form_of(batch_ms)) then return end
-      doubts.say(topic, TEXT:format(reader.line, step_names.label(reader.late_for),
-         units.format_duration(age_ms - age_ms % 1000)))
+      doubts.say(topic,
+         TEXT:format(reader.line, label, units.format_duration(age_ms - age_ms % 1000)))
    end
    return { watch = watch }
 end
 
---- Write the check of a record's age.
+---@param w table
+---@param reader table
+---@param stage table that gets the record
+---@param is_taken string the condition that the record counts, and has not waited in the job
+local function write_check(w, reader, stage, is_taken)
+   local limit_ms = M.limit_of(reader)
+   if not limit_ms then return end
+   local watch = w:made("old" .. reader.id, reader, make_watch, "watch")
+   w:add("do local age = ctl.time_ms - ctl.lead_ms - %s", w.time)
+   w:add("if age <= %.0f then", limit_ms)
+   w:add("if not %s.has_recent then %s.note_recent(ctl.time_ms) end", watch, watch)
+   w:add("elseif ctl.time_ms ~= %s.asked_ms and %s then", watch, is_taken)
+   w:add("%s.note_old(ctl.time_ms, age, %q) end end", watch, step_names.label(stage))
+end
+
+--- Check records before they first wait, if they are not behind the watermark. A stage with two
+--- inputs has readers of its own, which know which input can be late.
+---@param reader table a node of late_records
+function M.watch_earlier(reader)
+   local function write(w, stage)
+      if not w.time then return end
+      write_check(w, reader, stage, ("%s >= %s.watermark_ms"):format(w.time, w:table_of(stage)))
+   end
+   for _, stage in ipairs(find_delays(reader)) do
+      if not stage.inputs and not find_delays(stage)[1] then stages.add_watch(stage, write) end
+   end
+end
+
+--- Write the check at the reader's own stage.
 ---@param w table
 ---@param reader table a node of late_records
 ---@param is_taken string the condition that its stage takes the record
 function M.write(w, reader, is_taken)
-   local limit_ms = M.limit_of(reader)
-   if not limit_ms then return end
-   local watch = w:made("old" .. reader.id, reader, make_watch, "watch")
-   w:add("local age = ctl.time_ms - ctl.lead_ms - %s", w.time)
-   w:add("if age <= %.0f then", limit_ms)
-   w:add("if not %s.has_recent then %s.note_recent(ctl.time_ms) end", watch, watch)
-   w:add("elseif ctl.time_ms ~= %s.asked_ms and %s then", watch, is_taken)
-   w:add("%s.note_old(ctl.time_ms, age) end", watch)
+   local stage = reader.late_for
+   if find_delays(reader)[1] then
+      is_taken = ("%s and %s < %s.watermark_ms"):format(is_taken, w.time, w:table_of(stage))
+   end
+   write_check(w, reader, stage, is_taken)
 end
 
 return M
