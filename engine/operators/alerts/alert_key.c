@@ -224,6 +224,13 @@ void alert_skip_time(struct alert_key *k, uint64_t until_ms)
 
 /* --- records --- */
 
+static void keep_sample(struct alert_key *k, const struct alert_sample *s)
+{
+    k->latest = *s;
+    k->silent_ms = s->answers.silent_ms;
+    k->wake_ms = s->answers.wake_ms;
+}
+
 static void take_sample(struct alert_key *k, const struct alert_rules *r, uint64_t time_ms,
                         const struct alert_sample *s, struct alert_rows *rows)
 {
@@ -233,9 +240,7 @@ static void take_sample(struct alert_key *k, const struct alert_rules *r, uint64
     } else if (k->status == ALERT_FIRING && s->verdict == VERDICT_BAD) {
         become(k, ALERT_FIRING);
     }
-    k->latest = *s;
-    k->silent_ms = s->answers.silent_ms;
-    k->wake_ms = s->answers.wake_ms;
+    keep_sample(k, s);
     /* Time goes back after --reset-time, and after a record that was ahead at the end of a run. */
     k->since_ms = min_u64(k->since_ms, time_ms);
     k->began_ms = min_u64(k->began_ms, time_ms);
@@ -268,9 +273,7 @@ void alert_take(struct alert_key *k, const struct alert_rules *r, uint64_t time_
     k->is_awaited = false;
     uint64_t for_ms = r->asks_silence ? s->answers.silent_ms : r->silent_ms;
     if (k->status == ALERT_SILENT && for_ms > 0 && k->last_ms + for_ms < time_ms) {
-        k->latest = *s;
-        k->silent_ms = s->answers.silent_ms;
-        k->wake_ms = s->answers.wake_ms;
+        keep_sample(k, s);
         return;
     }
     take_sample(k, r, time_ms, s, rows);
