@@ -1,6 +1,7 @@
 --- Warns of a timer that falls into an open window before map_with_state. It then fires before the
 --- result of that window, which may have a record that came in time.
 local caller = require "tidemill.api.caller"
+local collections = require "tidemill.values.collections"
 local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
 local step_names = require "tidemill.api.step_names"
@@ -12,16 +13,29 @@ local TEXT = "map_with_state: a result of %s has the time of its window's end. S
    .. "timeout can fire before the result with a record that came in time. Put map_with_state "
    .. "before the window%s. If that does not matter, add -- lint: ignore T114"
 
+---@param node table
+---@return boolean?
+local function closes_windows(node) return node.window and node.window.emit ~= "update" end
+
+--- The inputs that give a node's records their times.
+---@param node table
+---@return table[]
+local function time_givers(node)
+   if closes_windows(node) then return {} end
+   return node.events_side and { node.inputs[node.events_side] } or inputs.of(node)
+end
+
 --- The stage whose closed windows give a node's records their times.
 ---@param node table
 ---@return table? stage nil if some records have other times
 function M.find_windows(node)
-   if node.window and node.window.emit ~= "update" then return node end
-   if node.events_side then return M.find_windows(node.inputs[node.events_side]) end
    local found
-   for _, input in ipairs(inputs.of(node)) do
-      found = M.find_windows(input)
-      if not found then return nil end
+   for _, giver in ipairs((collections.reached({ node }, time_givers))) do
+      if closes_windows(giver) then
+         found = giver
+      elseif not inputs.of(giver)[1] then
+         return nil
+      end
    end
    return found
 end
