@@ -24,7 +24,10 @@
 void doubts_note(const char *topic, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #pragma GCC visibility push(default)
-/** Whether any thread has first given another form for this topic. 0 is none, and only asks. */
+/**
+ * A topic keeps the first form, a number, that any thread gives it. 0 is never kept.
+ * @return whether the topic has kept another form than this one
+ */
 bool mill_doubt_differs(const char *topic, uint32_t form);
 /**
  * A name has not occurred so far. A later text replaces the earlier one.

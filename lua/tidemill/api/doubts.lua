@@ -12,9 +12,9 @@ abi.ffi.cdef "bool mill_doubt_differs(const char *topic, uint32_t form);"
 ---@param text string
 function M.say(topic, text) abi.C.mill_doubt(topic, text) end
 
---- Whether any worker has first given another form for this topic.
+--- A topic keeps the first number that any worker gives it. Compare a number with that one.
 ---@param topic string
----@param form number 0 only asks whether one has given any
+---@param form number 0 is never kept, so it asks whether the topic has a number
 ---@return boolean
 function M.differs(topic, form) return abi.C.mill_doubt_differs(topic, form) end
 
@@ -26,22 +26,27 @@ function M.at_start(place, text)
    table.insert(place.job.doubts, { line = place.line, text = text })
 end
 
---- Whether a comment in a line of the script has asked to leave its warnings out.
----@param plan table
+---@param has_comment fun(path: string, number: integer): boolean
 ---@param line string such as "job.lua:7"
 ---@return boolean
-function M.is_ignored(plan, line)
+local function is_commented(has_comment, line)
    local path, number = line:match("^(.*):(%d+)$")
-   return path ~= nil and ignored.of_lines(plan.files, "T114")(path, tonumber(number) or 0)
+   return path ~= nil and has_comment(path, tonumber(number) or 0)
 end
+
+--- Whether a comment in a line of the script has asked to leave its warnings out.
+---@param plan table
+---@param line string
+---@return boolean
+function M.is_ignored(plan, line) return is_commented(ignored.of_lines(plan.files, "T114"), line) end
 
 --- The notes of a plan, without those that a comment in their line has asked to leave out.
 ---@param plan table
 ---@return string[]
 function M.notes_of(plan)
-   local notes, is_meant = {}, {}
+   local notes, is_meant, has_comment = {}, {}, ignored.of_lines(plan.files, "T114")
    for _, doubt in ipairs(plan.job.doubts) do
-      is_meant[doubt.line .. ": " .. doubt.text] = M.is_ignored(plan, doubt.line)
+      is_meant[doubt.line .. ": " .. doubt.text] = is_commented(has_comment, doubt.line)
    end
    for _, text in ipairs(plan.notes) do
       if not is_meant[text] then notes[#notes + 1] = text end

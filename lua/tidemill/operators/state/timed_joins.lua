@@ -142,7 +142,8 @@ end
 local function follow_windows(node, has_default)
    node.windows_after = {}
    node.review = has_default and node.within and review_late_records or nil
-   --- A stage after it takes records that are `ms` behind the watermark; nil: all.
+   --- A later stage calls this to get records up to `ms` behind the watermark. With nil it asks for
+   --- all, and gets those for which repeats are still known.
    function node.wait_for(ms, stage)
       if not has_default then return end
       node.takes_late = math.max(node.takes_late or 0, ms or node.within or 0)
