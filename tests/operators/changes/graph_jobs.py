@@ -173,10 +173,11 @@ class Job:
         operators = self.job.ask("stats")["operators"]
         return any(operator.get("reruns", {}).get("correcting") for operator in operators)
 
-    def lacks_times(self, number):
-        """Whether the job has warned that a version needs times which running() had not stored."""
-        warning = rf'"g{number}_\d+" at \S+ its results need an event time now'
-        return any(re.search(warning, started.err()) for started in self.place.started)
+    def lacks_times(self, view):
+        """Whether the job has warned that a running() before the view had not stored times."""
+        warning = r'"(g\d+_\d+)" at \S+ its results need an event time now'
+        return any(f"{name} (" in view.sql for started in self.place.started
+                   for name in re.findall(warning, started.err()))
 
     def compare(self, number, view, is_calm, has_ended):
         if view.name not in self.tables:
@@ -187,7 +188,7 @@ class Job:
             return
         came = self.tables[view.name].read()
         wanted = dict(self.input.answer(view.sql, has_ended))
-        if came != wanted and not self.lacks_times(number):
+        if came != wanted and not self.lacks_times(view):
             wrong, missing = (sorted(a.items() - b.items(), key=str)[:6]
                               for a, b in ((came, wanted), (wanted, came)))
             self.failures[number] = "\n".join([
