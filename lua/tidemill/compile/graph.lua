@@ -9,8 +9,11 @@ M.inputs_of = inputs_of
 
 M.label = step_names.label
 
---- A reader of late records also needs the stage for which they are late.
-local function needs_of(node) return node.late_for and { node.late_for } or inputs_of(node) end
+--- A reader of late records also needs the stage for which they are late. If that only prepares the
+--- input of another stage, its `owner`, it cannot run without that one.
+local function needs_of(node)
+   return node.late_for and { node.late_for.owner or node.late_for } or inputs_of(node)
+end
 
 --- The nodes that lead to an output, as a set; the others never run.
 function M.find_needed(job)

@@ -125,8 +125,8 @@ end
 ---@return string
 local function reason_to_wait(before, plan)
    local gap, kinds, doubts = units.format_duration(before.holds), {}, false
-   if not before.tells_complete and before.reader.window.emit ~= "update"
-      or together.is_needed(before.reader, plan) then
+   if not before.tells_complete and before.owner.window.emit ~= "update"
+      or together.is_needed(before.owner, plan) then
       return ("its rows come max_gap (%s) after the end of their window, so that each key's next "
          .. "reading can come first"):format(gap)
    end

@@ -3,7 +3,7 @@
 ---
 ---     series   the window's aggregates of readings: each a tidemill.Series
 ---     others   the window's other aggregates; if there are any, records are passed on
----     reader   the window's node
+---     owner    the window's node
 ---     piece    {what, amount, known}: a piece. The loop gives this table in place of a record
 local abi = require "tidemill.abi"
 local arithmetic = require "tidemill.values.arithmetic"
@@ -216,7 +216,7 @@ function M.gather(w, node, stage)
    end
    panes.refuse_late(w, node, late)
    local seen = {}
-   for i, part in ipairs(node.reader.parts) do
+   for i, part in ipairs(node.owner.parts) do
       if part.field and not seen[part.field] then
          seen[part.field] = true
          unseen_fields.write(w, node, part.fn, w.value, "part" .. i, "so its aggregate gets none")
@@ -248,15 +248,15 @@ end
 ---@param plan table
 ---@return table
 function M.describe(node, plan)
-   local window = node.reader.window
+   local window = node.owner.window
    local settings = {
-      is_by_time = true, precedes_owner = true, window_stage = plan.stage_of[node.reader],
+      is_by_time = true, precedes_owner = true, window_stage = plan.stage_of[node.owner],
       series = #node.series, memory_ms = node.gap_ms + 1, is_endless = window.is_endless,
       is_eager = window.emit == "update", tells_complete = node.tells_complete,
       passes_records = node.others[1] ~= nil, has_bundles = has_bundles(node),
       delay_ms = node.holds,
    }
-   if node.tells_complete and together.is_needed(node.reader, plan) then
+   if node.tells_complete and together.is_needed(node.owner, plan) then
       settings.wait_ms = node.holds
    end
    local bound = { ms = node.gap_ms, option = "forget_after" }

@@ -111,7 +111,7 @@ function M.prepare(windows, name, given)
       kind = "readings", stage = "readings", keeps_place = true, keyed = true,
       title = name, released_as = "readings of " .. name,
       derived_from = "readings", derived_name = shown.derived_name(stream.job, "readings"),
-      series = series, others = others, reader = node, other_fns = {}, gap_ms = 0,
+      series = series, others = others, owner = node, other_fns = {}, gap_ms = 0,
       piece = { what = 0, amount = 0, known = 0 },
       tells_complete = window.kind == "tumbling" and window.emit ~= "update"
          and not rawget(windows, "fill"),
