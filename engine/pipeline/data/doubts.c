@@ -75,7 +75,7 @@ struct suspicion {
     bool is_over; /* it was noted, or its name has occurred */
     uint32_t misses;
     int64_t first_miss_us;
-    uint32_t form; /* the first that mill_doubt_differs has got; or 0 */
+    double round, first; /* of mill_doubt_first */
 };
 
 static struct {
@@ -96,7 +96,7 @@ static struct suspicion *suspicion_of(const char *topic)
     struct suspicion *s = &suspicions.items[suspicions.next++ % SUSPICIONS_MAX];
     memory_free(s->topic);
     memory_free(s->text);
-    *s = (struct suspicion){.topic = memory_text(topic)};
+    *s = (struct suspicion){.topic = memory_text(topic), .first = -1};
     return s;
 }
 
@@ -135,12 +135,15 @@ void mill_doubt(const char *topic, const char *text)
     mill_doubt_missed(topic, text, DOUBTS_MISSES_MAX);
 }
 
-bool mill_doubt_differs(const char *topic, uint32_t form)
+double mill_doubt_first(const char *topic, double round, double value)
 {
     LOCKED(&suspicions.lock);
     struct suspicion *s = suspicion_of(topic);
-    s->form = s->form == 0 ? form : s->form;
-    return s->form != form;
+    if (s->first < 0 || s->round != round) {
+        s->round = round;
+        s->first = value;
+    }
+    return s->first;
 }
 
 void mill_doubt_found(const char *topic)

@@ -25,10 +25,12 @@ void doubts_note(const char *topic, const char *format, ...) __attribute__((form
 
 #pragma GCC visibility push(default)
 /**
- * A topic keeps the first form, a number, that any thread gives it. 0 is never kept.
- * @return whether the topic has kept another form than this one
+ * Lets workers compare what they have seen.
+ * @param round  such as a batch's time: another round begins without a value
+ * @param value  a negative one only asks
+ * @return the first value that any thread has given for the topic in this round; negative: none
  */
-bool mill_doubt_differs(const char *topic, uint32_t form);
+double mill_doubt_first(const char *topic, double round, double value);
 /**
  * A name has not occurred so far. A later text replaces the earlier one.
  * @param misses  how many records the caller has seen without it, in all

@@ -6,17 +6,27 @@ local ignored = require "tidemill.api.ignored"
 
 local M = {}
 
-abi.ffi.cdef "bool mill_doubt_differs(const char *topic, uint32_t form);"
+abi.ffi.cdef "double mill_doubt_first(const char *topic, double round, double value);"
 
 ---@param topic string only its first warning is given
 ---@param text string
 function M.say(topic, text) abi.C.mill_doubt(topic, text) end
 
---- A topic keeps the first number that any worker gives it. Compare a number with that one.
+--- The first value that any worker has given for a topic.
 ---@param topic string
----@param form number 0 is never kept, so it asks whether the topic has a number
+---@param value number? not negative; nil only asks
+---@param batch_ms number? with it, each batch has a first value of its own
+---@return number? first
+function M.first(topic, value, batch_ms)
+   local first = abi.C.mill_doubt_first(topic, batch_ms or 0, value or -1)
+   return first >= 0 and first or nil
+end
+
+--- Whether any worker has first given another form for this topic.
+---@param topic string
+---@param form number
 ---@return boolean
-function M.differs(topic, form) return abi.C.mill_doubt_differs(topic, form) end
+function M.differs(topic, form) return M.first(topic, form) ~= form end
 
 --- A warning about the script itself, for the start and for `lint`, where its code is T114.
 ---@param place { job: table, line: string } such as a node
@@ -38,7 +48,9 @@ end
 ---@param plan table
 ---@param line string
 ---@return boolean
-function M.is_ignored(plan, line) return is_commented(ignored.of_lines(plan.files, "T114"), line) end
+function M.is_ignored(plan, line)
+   return is_commented(ignored.of_lines(plan.files, "T114"), line)
+end
 
 --- The notes of a plan, without those that a comment in their line has asked to leave out.
 ---@param plan table

@@ -108,6 +108,13 @@ end
 ---@return table[]
 function M.of(node) return node.inputs or { node.input } end
 
+--- The inputs whose times a node's records have: of a join of events with a table, only the events.
+---@param node table
+---@return table[]
+function M.timed_of(node)
+   return node.events_side and { node.inputs[node.events_side] } or M.of(node)
+end
+
 --- A node and all that lead to it, each after its inputs.
 ---@param node table
 ---@param ends_way (fun(node: table): any)? the inputs of such a node are not followed

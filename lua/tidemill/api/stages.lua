@@ -148,7 +148,8 @@ end
 
 --- Let a later step look at the records that come to a stage.
 ---@param node table of the stage
----@param write fun(w: table, node: table) its code may use a record's time, but not key or value
+---@param write fun(w: table, node: table, input: integer) for each input, from 1. Its code may use
+---   a record's time, but not key or value
 function M.add_watch(node, write)
    node.watches = node.watches or {}
    table.insert(node.watches, write)

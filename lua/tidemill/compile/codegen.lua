@@ -157,7 +157,7 @@ function terminal.stage(w, plan, ending)
    local node = plan.stages[ending.to].node
    if ending.node.nulls_from then w:skip_if(node, w.value .. " == nil") end
    w:arrive(node)
-   for _, write in ipairs(node.watches or {}) do write(w, node) end
+   for _, write in ipairs(node.watches or {}) do write(w, node, ending.input + 1) end
    key_types.write_conversion(w, node, ending.input + 1)
    local gather = stages.of(node).gather or shuffle
    gather(w, node, ending.to, ending.input)
@@ -319,6 +319,16 @@ local function passes_slices(segment, last)
       and (not from.keyed or from.messages.key == "text") or nil
 end
 
+--- The stage whose rows a segment gets, also through tees.
+---@param plan table
+---@param segment table
+---@return table? node nil if they come from a source
+local function find_giver(plan, segment)
+   local start = segment.input
+   while start.kind == "tee" do start = plan.tee_writers[start.from].input end
+   return start.kind == "groups" and start.node or nil
+end
+
 --- Write the text of one segment's function.
 ---@param plan table
 ---@param segment table
@@ -332,7 +342,7 @@ function M.generate(plan, segment, checked)
    w:upvalue("C", { kind = "abi" })
    w:upvalue("type", { kind = "runtime" })
    w.story = segment.terminal.kind ~= "capture" and plan.story or nil
-   w.origin, w.segment = "i", segment
+   w.origin, w.segment, w.giver = "i", segment, find_giver(plan, segment)
    if segment.input.kind == "tee" then
       w.origin = tee_field(w, segment.input.from, "pointer") .. ".origin[i]"
    end

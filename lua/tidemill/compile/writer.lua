@@ -20,6 +20,7 @@
 ---     has_slices   key and value are not strings, but each a struct mill_slice, or nil
 ---     story        compile/story.lua, if the loop is to tell the story of a key; else nil
 ---     segment      the segment that is being written
+---     giver        the node of the stage whose rows the loop gets; nil if they come from a source
 ---     depth        how many lists the loop is in
 ---     after        {operators =, node =, takes_bytes =}: what comes after the input; the node is a
 ---                  stage or an output, or nil

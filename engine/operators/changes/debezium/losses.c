@@ -121,7 +121,7 @@ static void note_half(struct mill_losses *w, enum fact fact)
         "%s: the key of a row has changed, and rows have large lists or bit strings. For most "
         "of these, Debezium sends null with the new key if the value is unchanged. " WAY_ON,
         w->step);
-    if (mill_doubt_differs(topic, fact)) {
+    if (mill_doubt_first(topic, 0, fact) != fact) {
         mill_doubt(topic, text);
     }
 }

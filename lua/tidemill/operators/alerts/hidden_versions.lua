@@ -58,20 +58,22 @@ local function find_combined(before, has_deadline)
    return found
 end
 
---- Make the watch (api/stages.lua) that warns once, if the records that a worker gives
---- to some stages in one batch are far apart in time.
+--- Make the watch (api/stages.lua) that warns once, if the records that come to some stages
+--- in one batch are far apart in time. Each worker compares its own, and the first of any worker.
 ---@param line string of the alert
 ---@param limit_ms number
 ---@return fun(w: table, node: table)
 local function new_watch(line, limit_ms)
-   local batch_ms, first_ms, last_ms = nil, 0, 0
+   local topic, batch_ms, first_ms, last_ms = "backlog before " .. line, nil, 0, 0
    local function see(time_ms, now_ms, label)
-      if now_ms ~= batch_ms then batch_ms, first_ms, last_ms = now_ms, math.huge, 0 end
+      if now_ms ~= batch_ms then
+         first_ms = doubts.first(topic, time_ms, now_ms) or time_ms
+         batch_ms, last_ms = now_ms, first_ms
+      end
       first_ms, last_ms = math.min(first_ms, time_ms), math.max(last_ms, time_ms)
       if last_ms - first_ms < limit_ms then return end
       limit_ms = math.huge
-      doubts.say("backlog before " .. line,
-         BACKLOG:format(label, units.format_duration(last_ms - first_ms), line))
+      doubts.say(topic, BACKLOG:format(label, units.format_duration(last_ms - first_ms), line))
    end
    return function(w, node)
       if not w.time then return end -- only the other side of a join has times

@@ -17,13 +17,9 @@ local TEXT = "map_with_state: a result of %s has the time of its window's end. S
 ---@return boolean?
 local function closes_windows(node) return node.window and node.window.emit ~= "update" end
 
---- The inputs that give a node's records their times.
 ---@param node table
 ---@return table[]
-local function time_givers(node)
-   if closes_windows(node) then return {} end
-   return node.events_side and { node.inputs[node.events_side] } or inputs.of(node)
-end
+local function time_givers(node) return closes_windows(node) and {} or inputs.timed_of(node) end
 
 --- The stage whose closed windows give a node's records their times.
 ---@param node table

@@ -7,6 +7,7 @@
 --- The time that a record waits in an earlier stage is not its age. One that is behind the
 --- watermark never waits, so it is checked where it may be listed. Any other is late for no stage,
 --- so it is checked before it waits.
+local collections = require "tidemill.values.collections"
 local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
 local stages = require "tidemill.api.stages"
@@ -20,7 +21,8 @@ local GRACE_MS = 60000 -- for transport, and for clocks that differ
 local TEXT = "%s: late_records: %s has taken a record that was %s old when the job read it, so it "
    .. "is not listed. max_delay is no limit on that age: a record counts until newer ones have "
    .. "closed its window. To reject records by their age, also those of a backlog, filter by "
-   .. "mill.now() - mill.time(e.time). If they should count, add -- lint: ignore T114"
+   .. "mill.now() - mill.time(e.time) before that step. If they should count, "
+   .. "add -- lint: ignore T114"
 
 --- Whether a node may give a record in a later batch than it got it.
 ---@param node table
@@ -35,16 +37,16 @@ end
 ---@return boolean?
 local function gives_old(node)
    return node.window and (node.window.correct_for or 0) > 0
-      or node.reads_changes and not node.is_report
+      or node.reads_changes and not (node.is_report or node.events_side)
 end
 
---- The stages before a node that may delay its records, each after its inputs.
----@param node table
+--- The stages that may have delayed a node's records, itself included.
+---@param node table?
 ---@return table[] stages
 local function find_delays(node)
    local found = {}
-   for _, before in ipairs((inputs.up_to(node))) do
-      if before ~= node and delays(before) then found[#found + 1] = before end
+   for _, one in ipairs((collections.reached({ node }, inputs.timed_of))) do
+      if delays(one) then found[#found + 1] = one end
    end
    return found
 end
@@ -62,11 +64,6 @@ function M.limit_of(reader)
    return delay_ms + reader.job.options.batch + GRACE_MS
 end
 
---- The workers share the first batch that had a recent record, as this number.
----@param batch_ms number
----@return number
-local function form_of(batch_ms) return batch_ms % 2 ^ 31 + 1 end
-
 ---@param linker table
 ---@param reader table
 ---@return table made
@@ -75,12 +72,11 @@ local function make_watch(linker, reader)
    local is_meant = doubts.is_ignored(linker.plan, reader.line)
    function watch.note_recent(batch_ms)
       watch.has_recent = true
-      doubts.differs(topic, form_of(batch_ms))
+      doubts.first(topic, batch_ms)
    end
    function watch.note_old(batch_ms, age_ms, label)
       watch.asked_ms = batch_ms
-      if is_meant or not doubts.differs(topic, 0) then return end
-      if not doubts.differs(topic, form_of(batch_ms)) then return end
+      if is_meant or (doubts.first(topic) or batch_ms) == batch_ms then return end
       doubts.say(topic,
          TEXT:format(reader.line, label, units.format_duration(age_ms - age_ms % 1000)))
    end
@@ -102,17 +98,16 @@ local function write_check(w, reader, stage, is_taken)
    w:add("%s.note_old(ctl.time_ms, age, %q) end end", watch, step_names.label(stage))
 end
 
---- Check records before they first wait, if they are not behind the watermark. A stage with two
---- inputs has readers of its own, which know which input can be late.
+--- Check records before they first wait, if they are not behind the watermark. A join in event time
+--- has readers of its own, which know which input can be late.
 ---@param reader table a node of late_records
 function M.watch_earlier(reader)
-   local function write(w, stage)
-      if not w.time then return end
+   local function write(w, stage, input)
+      if stage.inputs and input ~= stage.events_side then return end
+      if not w.time or find_delays(w.giver)[1] then return end
       write_check(w, reader, stage, ("%s >= %s.watermark_ms"):format(w.time, w:table_of(stage)))
    end
-   for _, stage in ipairs(find_delays(reader)) do
-      if not stage.inputs and not find_delays(stage)[1] then stages.add_watch(stage, write) end
-   end
+   for _, stage in ipairs(find_delays(reader)) do stages.add_watch(stage, write) end
 end
 
 --- Write the check at the reader's own stage.
@@ -121,7 +116,7 @@ end
 ---@param is_taken string the condition that its stage takes the record
 function M.write(w, reader, is_taken)
    local stage = reader.late_for
-   if find_delays(reader)[1] then
+   if find_delays(w.giver)[1] then
       is_taken = ("%s and %s < %s.watermark_ms"):format(is_taken, w.time, w:table_of(stage))
    end
    write_check(w, reader, stage, is_taken)

@@ -34,11 +34,24 @@ static void a_name_that_one_thread_has_found_is_not_doubted(void **state)
     assert_int_equal(before, count_listed());
 }
 
+static void each_round_keeps_its_first_value(void **state)
+{
+    (void)state;
+    doubts_forget_suspected();
+    assert_true(mill_doubt_first("a", 1, -1) < 0);
+    assert_int_equal(0, mill_doubt_first("a", 1, 0));
+    assert_int_equal(0, mill_doubt_first("a", 1, 7));
+    assert_int_equal(0, mill_doubt_first("a", 1, -1));
+    assert_int_equal(8, mill_doubt_first("b", 1, 8));
+    assert_int_equal(9, mill_doubt_first("a", 2, 9));
+}
+
 TEST_SUITE()
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_warning_waits_for_enough_misses_and_is_withdrawn),
         cmocka_unit_test(a_name_that_one_thread_has_found_is_not_doubted),
+        cmocka_unit_test(each_round_keeps_its_first_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
