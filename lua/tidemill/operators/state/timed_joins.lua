@@ -121,6 +121,10 @@ end
 local WHICH_LATE = "drop_duplicates: say which records late_records() is to list. "
    .. 'take_late = "0s" rejects and lists all that are behind the watermark, repeats too; '
    .. "take_late = %q drops the repeats among them, and passes the others on"
+local UNCHECKED = "%s: late_records() has listed a record that is more than %s behind the "
+   .. "watermark. Such a record is not checked, so it may repeat one that has counted or was "
+   .. "listed. Its row has operator = %q. To check older records, or to accept this limit, give "
+   .. "drop_duplicates the option take_late"
 
 --- A late record may repeat one that has counted. If a window lists its late records, the stage
 --- can drop the repeats and pass the others on. Otherwise only the script knows what is late.
@@ -133,6 +137,8 @@ local function review_late_records(node)
       editions.refuse("late_repeats", text, node)
    elseif editions.follows("late_repeats", node) then
       node.takes_late = math.max(node.takes_late, node.within)
+      node.doubt_if_listed = UNCHECKED:format(step_names.label(node),
+         units.format_duration(node.takes_late), node.name or step_names.of(node))
    end
 end
 

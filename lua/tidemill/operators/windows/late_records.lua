@@ -7,7 +7,9 @@
 ---     input ─┬─ stage
 ---            └─ late_records ─ union with those of other stages
 ---
---- Its node has `late_for`, the stage's node, which lists such nodes in `late_readers`.
+--- Its node has `late_for`, the stage's node, which lists such nodes in `late_readers`. A
+--- stage may have `doubt_if_listed`, a warning for the first of its records that is listed.
+local doubts = require "tidemill.api.doubts"
 local inputs = require "tidemill.api.inputs"
 local key_periods = require "tidemill.api.stages.key_periods"
 local old_records = require "tidemill.operators.windows.old_records"
@@ -135,6 +137,15 @@ local function method(stream, given)
    return nil, all
 end
 
+local function make_doubt(_, node)
+   local doubt = { is_said = false }
+   function doubt.say()
+      doubt.is_said = true
+      doubts.say("listed for " .. node.late_for.line, node.late_for.doubt_if_listed)
+   end
+   return { doubt = doubt }
+end
+
 --- Write what the stage compares with its bound.
 ---@param w table
 ---@param stage table
@@ -159,6 +170,10 @@ local function write(w, node)
    old_records.write(w, node, is_taken)
    w:skip_if(node, is_taken)
    w:add("end")
+   if stage.doubt_if_listed then
+      local doubt = w:made("doubt" .. node.id, node, make_doubt, "doubt")
+      w:add("if not %s.is_said then %s.say() end", doubt, doubt)
+   end
    w:add("local %s = %s%s", value, w.value, node.input.wraps and "[2]" or "")
    w:add('if type(%s) == "nil" then %s = %s end', value, value, w:constant("null", values.null))
    w:add("local %s = {operator = %q, side = %s, key = %s, value = %s, time_ms = %s}", record,
