@@ -243,6 +243,19 @@ end
 
 local TO_STREAM = 's:to_files("$machine/out", { format = "stream" })'
 
+local function has_stage(made, field)
+   for _, stage in ipairs(made.stages) do
+      if stage.node[field] then return true end
+   end
+   return false
+end
+
+--- At the end of the input, a meter's last reading holds up to the job's latest record. For a
+--- reader that is the end of the writer's last window, and for the whole job a record in it.
+local function ends_later(writer, reader)
+   return has_stage(writer, "window") and has_stage(reader, "series")
+end
+
 --- Cut a case's job in two, at a place in one of its steps.
 --- @return table? cut the writer's body, and the reader's with its `holds`; nil: one is refused
 --- @return table? needs of the reader
@@ -257,7 +270,7 @@ local function cut_at(case, number, place)
    cut.holds = writer and writer.outputs[1].node.settings.note_begins:match('"holds":"(.*)"')
    local reader = cut.holds
       and plan(setmetatable({ holds = cut.holds }, { __index = case }), cut.reader)
-   local needs = reader and judge(reader, false)
+   local needs = reader and not ends_later(writer, reader) and judge(reader, false) or nil
    return needs and cut, needs
 end
 
